@@ -87,7 +87,7 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
      * @param text gives an item's heading, followed by its paragraphs, which are then wrapped and indented
      * @param json gives an item's record for {@code --json}
      */
-    public static <T> Catalog of(List<T> items, Function<T, List<String>> text, Function<T, Record> json) {
+    public static <T> Catalog ofItems(List<T> items, Function<T, List<String>> text, Function<T, Record> json) {
         List<String> lines = new ArrayList<>();
         for (T item : items) {
             List<String> parts = text.apply(item);

@@ -101,14 +101,14 @@ final class CheckCommand extends Command {
     @Override
     public Integer call() {
         if (threads != null) {
-            reject("with --threads", "--engine", "--master", "--shards", "--conf");
+            rejectOptions("with --threads", "--engine", "--master", "--shards", "--conf");
         }
         if (watch) {
-            reject("with --watch", "--bisect", "--engine", "--master", "--shards", "--conf");
+            rejectOptions("with --watch", "--bisect", "--engine", "--master", "--shards", "--conf");
             // Validate the presets and the outputs now, since no edit of the design could correct an error in them.
             PresetSelection.expandNames("--preset", presets.names());
             reports.checkWritable(out);
-            return new DesignWatch(this, designs, this::replayAndCheck, this::report).follow();
+            return new DesignWatch(this, designs, this::replayAndCheck, this::report).watchUntilStopped();
         }
         return report(context -> {
             designs.compile(context.progress(), directory -> {});
@@ -128,7 +128,7 @@ final class CheckCommand extends Command {
     private RunResult replayAndCheck(
             DesignOptions designOptions, @Nullable Counterexample lastFailure, RunContext context) {
         if (lastFailure != null) {
-            Design design = designOptions.design();
+            Design design = designOptions.loadOrReference();
             RunResult stillFailing = LastFailure.replay(lastFailure, design, comparison.of(design), context);
             if (stillFailing != null) {
                 return stillFailing;
@@ -140,10 +140,10 @@ final class CheckCommand extends Command {
     private RunResult check(DesignOptions designOptions, RunContext context) {
         // The cluster is null if the search runs in this JVM.
         try (@Nullable SearchCluster cluster = engine.connect()) {
-            Design design = designOptions.selected();
+            Design design = designOptions.loadIfSelected();
             Compare compare = comparison.of(design);
             RandomCheck.Settings settings = new RandomCheck.Settings(
-                    presets.names(), counterexamples, verbose, designOptions.on(cluster, compare));
+                    presets.names(), counterexamples, verbose, designOptions.shipToCluster(cluster, compare));
             return new DesignTarget(design, compare, settings, /* exhaustive= */ null).check(context);
         }
     }

@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  */
 final class DesignSaves {
     /** The time between two polls. A save counts as complete once the files stay the same for this long. */
-    static final Duration INTERVAL = Duration.ofMillis(150);
+    static final Duration POLL_INTERVAL = Duration.ofMillis(150);
 
     private static final Pattern CLASS_OR_JAR = Pattern.compile(".*\\.(class|jar|JAR)");
     private static final Pattern PACKAGE_NAME = Pattern.compile("\\p{javaJavaIdentifierPart}+");
@@ -67,7 +67,7 @@ final class DesignSaves {
     }
 
     /** Also follows the Java files of a directory. Call it before they are read, so that no save is missed. */
-    void followSources(Path directory) {
+    void watchSourceDirectory(Path directory) {
         if (sourceDirectories.add(directory)) {
             stamp(sourcesIn(directory)).forEach(initialStamps::putIfAbsent);
         }
@@ -83,10 +83,10 @@ final class DesignSaves {
      * Waits until a save is complete, and returns the names of the changed files. Returns an empty list if the command
      * is stopped first, as by Ctrl-C.
      */
-    List<String> await(Stop stop) {
+    List<String> awaitSave(Stop stop) {
         Map<Path, String> latest = poll();
         while (!stop.shouldStop()) {
-            LockSupport.parkNanos(INTERVAL.toNanos());
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             Map<Path, String> earlier = latest;
             latest = poll();
             if (latest.equals(earlier) && !changed.isEmpty()) {

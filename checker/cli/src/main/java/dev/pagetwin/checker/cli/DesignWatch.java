@@ -91,8 +91,8 @@ final class DesignWatch {
      * Watches until the command is stopped. Returns the exit code of the last finished round, or INCONCLUSIVE if no
      * round has finished.
      */
-    int follow() {
-        command.pollsStop();
+    int watchUntilStopped() {
+        command.stopGracefullyOnSignal();
         // With the cache on, Java would keep reading the old contents of a jar that has been rebuilt.
         URLConnection.setDefaultUseCaches("jar", /* defaultVal= */ false);
         // Detects saves by polling the design's files.
@@ -103,7 +103,7 @@ final class DesignWatch {
                 printLine("watch: waiting for a save; Ctrl-C ends");
             }
             // Wait for a save or Ctrl-C. After a round that a save has cancelled, the changed files are known already.
-            List<String> changed = saves.await(command.stop());
+            List<String> changed = saves.awaitSave(command.stop());
             if (command.stop().shouldStop()) {
                 return exitCode;
             }
@@ -118,7 +118,7 @@ final class DesignWatch {
      */
     private boolean runRound(DesignSaves saves) {
         // A live list: the round adds a message to it for each file that cannot be written.
-        List<String> writeErrors = command.root().unwritten();
+        List<String> writeErrors = command.root().writeErrors();
         // A snapshot of the JVM's global settings, which the design may change.
         JvmSettings settings = new JvmSettings();
         // Each round has its own copy, since the thread of a cancelled round may still be running and compiling.
@@ -131,7 +131,7 @@ final class DesignWatch {
         } catch (Cancelled e) {
             return false;
         } catch (RuntimeException | Error e) {
-            exitCode = Main.failed(command.root(), command.err(), e);
+            exitCode = Main.reportError(command.root(), command.err(), e);
             return true;
         } finally {
             command.out().flush();
@@ -149,7 +149,7 @@ final class DesignWatch {
         RunResult result;
         try {
             // The compiler may find further source files. followSources watches their directories too.
-            roundOptions.compile(context.progress(), saves::followSources);
+            roundOptions.compile(context.progress(), saves::watchSourceDirectory);
             result = checkUntilSave(roundOptions, saves, context);
         } catch (RuntimeException | Error e) {
             // If a file has changed meanwhile, the error may come from a half-written file. So do not report it.
@@ -160,7 +160,7 @@ final class DesignWatch {
         }
         // The file of the first failing test that has a counterexample.
         Path counterexampleFile = result.tests().stream()
-                .filter(context::fails)
+                .filter(context::failsRun)
                 .map(TestResult::counterexample)
                 .filter(Objects::nonNull)
                 .findFirst()
@@ -199,7 +199,7 @@ final class DesignWatch {
         RunResult result = null;
         // Wait for the result in short intervals, and look for a save in between.
         while (result == null && !isStoppedOrOutdated(saves)) {
-            result = resultWithin(DesignSaves.INTERVAL, task);
+            result = resultWithin(DesignSaves.POLL_INTERVAL, task);
         }
         if (result == null) {
             // A save or Ctrl-C came first. Ask the check to stop, and give it time to do so.

@@ -107,11 +107,11 @@ final class ExploreCommand extends Command {
     }
 
     private void rejectConflicts() {
-        if (specOnly && (bug != null || designs.given())) {
-            throw new BadInput("--spec-only: cannot be used with " + (bug != null ? "--bug" : designs.option()));
+        if (specOnly && (bug != null || designs.isGiven())) {
+            throw new BadInput("--spec-only: cannot be used with " + (bug != null ? "--bug" : designs.givenOptionName()));
         }
-        if (bug != null && designs.given()) {
-            throw new BadInput("--bug: cannot be used with " + designs.option());
+        if (bug != null && designs.isGiven()) {
+            throw new BadInput("--bug: cannot be used with " + designs.givenOptionName());
         }
         if (engine.isLocal() && checkpoint != null) {
             throw new BadInput("--checkpoint: needs --engine spark");
@@ -122,7 +122,7 @@ final class ExploreCommand extends Command {
     }
 
     private RunResult explore(@Nullable SeededBug seededBug, RunContext context) {
-        Design chosen = designs.design();
+        Design chosen = designs.loadOrReference();
         Compare compare = comparison.of(chosen);
         ExhaustiveCheck check =
                 search.check(seededBug == null ? chosen : seededBug.design(), compare, seededBug, specOnly, depth);
@@ -131,7 +131,7 @@ final class ExploreCommand extends Command {
             return check.run(
                     new Explorer(Options.defaults().withWorkers(threads)),
                     // Sends the design to the workers, if there is a cluster.
-                    designs.on(cluster, compare),
+                    designs.shipToCluster(cluster, compare),
                     // Where the search runs, in words for the report.
                     cluster == null ? Phrases.count(threads, "thread") : cluster.words(),
                     verbose,

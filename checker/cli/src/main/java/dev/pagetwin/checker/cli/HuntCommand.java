@@ -48,7 +48,7 @@ import picocli.CommandLine.Parameters;
  * found counts as a passed test.
  *
  * <p>With {@code --bless}, the results also replace (<em>bless</em>) the counterexamples in the repository; see
- * {@link Bless}.
+ * {@link CounterexampleUpdater}.
  */
 @CommandLine.Command(
         name = "hunt",
@@ -110,10 +110,10 @@ final class HuntCommand extends Command {
      */
     @Override
     public Integer call() {
-        pollsStop();
+        stopGracefullyOnSignal();
         // These two options come with the Reports mixin, but make no sense for this command, so refuse them.
-        reject("with hunt", "--baseline", "--bisect");
-        List<SeededBug> bugs = bugs();
+        rejectOptions("with hunt", "--baseline", "--bisect");
+        List<SeededBug> bugs = selectedBugs();
         // reports.run calls the lambda with a progress display, writes the reports, and returns the exit code.
         return reports.run(
                 this,
@@ -121,12 +121,12 @@ final class HuntCommand extends Command {
                 seedOptions.seed(),
                 /* threads= */ null,
                 out,
-                context -> hunt(bugs, context.progress()));
+                context -> huntAll(bugs, context.progress()));
     }
 
     /** Searches for each bug in turn. After Ctrl-C, the remaining bugs are reported as interrupted. */
-    private RunResult hunt(List<SeededBug> bugs, Progress reporter) {
-        Bless blesser = bless ? new Bless(Counterexamples.directory(), bugs) : null;
+    private RunResult huntAll(List<SeededBug> bugs, Progress reporter) {
+        CounterexampleUpdater blesser = bless ? new CounterexampleUpdater(Counterexamples.directory(), bugs) : null;
         List<HuntReport.Row> rows = new ArrayList<>();
         // Take the first sample, at zero steps.
         throughput.recordSample("all bugs", /* total= */ 0);
@@ -160,7 +160,7 @@ final class HuntCommand extends Command {
     }
 
     /** The bugs that the command line selects. */
-    private List<SeededBug> bugs() {
+    private List<SeededBug> selectedBugs() {
         boolean hasNames = !names.isEmpty();
         // The user must give either --all or names, but not both.
         if (allBugs == hasNames) {
@@ -182,13 +182,13 @@ final class HuntCommand extends Command {
      * @param label the text for the progress display
      * @param blesser null without {@code --bless}
      */
-    private HuntReport.Row huntBug(SeededBug bug, String label, @Nullable Bless blesser, Progress reporter) {
+    private HuntReport.Row huntBug(SeededBug bug, String label, @Nullable CounterexampleUpdater blesser, Progress reporter) {
         long startNanos = System.nanoTime();
         Compare comparison = compare == null ? bug.compare() : compare;
         SeededBugSearch search = new SeededBugSearch(seedOptions.seed(), stop());
         // Run random steps until the bug shows or the budget is used up, and shrink the failing run.
         SeededBugSearch.SearchedBug detection = search.findAndShrink(
-                bug, comparison, budgetOptions.limit(DEFAULT_TIME_PER_BUG), progress(label, startNanos, reporter));
+                bug, comparison, budgetOptions.limit(DEFAULT_TIME_PER_BUG), progressOfBug(label, startNanos, reporter));
         long nanos = System.nanoTime() - startNanos;
         totalSteps += detection.stepsSearched();
         throughput.recordSample("all bugs", totalSteps);
@@ -202,7 +202,7 @@ final class HuntCommand extends Command {
             }
             tests.add(resultOfFoundBug(bug, cex, file));
             if (blesser != null) {
-                fileNotes.add(tryBless(blesser, bug, cex));
+                fileNotes.add(tryUpdateCommitted(blesser, bug, cex));
             }
         } else if (!stop().shouldStop()) {
             String reason = "not found in " + detection.stepsSearched() + " random steps in " + bug.preset();
@@ -218,7 +218,7 @@ final class HuntCommand extends Command {
             return null;
         }
         Path file = directory.resolve(bug.id() + Counterexamples.EXTENSION);
-        boolean wasWritten = tryWrite(file, cex, reports.json());
+        boolean wasWritten = tryWriteCounterexample(file, cex, reports.json());
         return wasWritten ? file : null;
     }
 
@@ -245,7 +245,7 @@ final class HuntCommand extends Command {
     }
 
     /** Updates the bug's committed counterexample, and returns a status for the report. */
-    private String tryBless(Bless blesser, SeededBug bug, Counterexample cex) {
+    private String tryUpdateCommitted(CounterexampleUpdater blesser, SeededBug bug, Counterexample cex) {
         // UNFINISHED means that shrinking has stopped early. After Ctrl-C, such a counterexample may be far longer than
         // necessary, and must not be committed.
         boolean shrinkingWasInterrupted = cex.minimal().claim() == Minimal.Claim.UNFINISHED && stop().shouldStop();
@@ -255,7 +255,7 @@ final class HuntCommand extends Command {
         // root() is the top-level command. Its tryWrite runs the lambda, and reports the error if writing fails. The
         // status then stays "not written".
         AtomicReference<String> status = new AtomicReference<>("not written");
-        root().tryWrite(() -> status.set(blesser.bless(bug, cex)));
+        root().tryWrite(() -> status.set(blesser.update(bug, cex)));
         return status.get();
     }
 
@@ -263,7 +263,7 @@ final class HuntCommand extends Command {
      * Returns the progress listener for one bug's search. It shows the used share of the step budget, or the used share
      * of the time budget if the steps are unlimited.
      */
-    private Progress progress(String label, long startNanos, Progress reporter) {
+    private Progress progressOfBug(String label, long startNanos, Progress reporter) {
         long budgetNanos = budgetOptions.time(DEFAULT_TIME_PER_BUG).toNanos();
         return (activity, steps, maxSteps) -> {
             String text = String.format(Locale.ROOT, "%s, %,d steps", label, steps);

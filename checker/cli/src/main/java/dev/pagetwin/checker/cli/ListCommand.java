@@ -57,7 +57,7 @@ final class ListCommand extends Command {
             throw new BadInput(word + ": has no effect with list " + list);
         }
         if (!list.equals("ops")) {
-            reject("with list " + list, "--preset");
+            rejectOptions("with list " + list, "--preset");
         }
         Catalog catalog = switch (list) {
             case "designs" -> ModelCatalogs.designs();

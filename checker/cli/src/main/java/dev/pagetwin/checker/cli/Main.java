@@ -34,7 +34,7 @@ public final class Main {
 
         PrintWriter err = writer(new FileOutputStream(FileDescriptor.err));
         Interrupt interrupt = new Interrupt(err);
-        interrupt.listen();
+        interrupt.installSignalHandlers();
         CheckedOutput results = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
         int code = run(writer(results), err, interrupt, args);
         String writeError = results.writeError();
@@ -59,20 +59,20 @@ public final class Main {
         try {
             // Null unless the command line has the syntax of an older version, or needs a part that this jar lacks.
             String spellingError =
-                    OldSpellings.error(List.of(args), parser.getSubcommands().keySet());
+                    OldSpellings.findError(List.of(args), parser.getSubcommands().keySet());
             if (spellingError != null) {
                 err.println("pagetwin: " + Output.oneLine(spellingError));
                 return ExitCode.BAD_INPUT;
             }
             int code = parser.execute(args);
-            List<String> writeErrors = root.unwritten();
+            List<String> writeErrors = root.writeErrors();
             writeErrors.stream().distinct().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
             // If a file could not be written, the exit code is BAD_INPUT, whatever the verdict was. Only the code that
             // tells git bisect to skip this commit is kept.
             boolean hasWriteErrors = !writeErrors.isEmpty();
             return hasWriteErrors && code != ExitCode.BISECT_SKIP ? ExitCode.BAD_INPUT : code;
         } catch (Throwable e) {
-            root.unwritten().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
+            root.writeErrors().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
             return reportUnexpected(root, err, e);
         } finally {
             out.flush();
@@ -81,14 +81,14 @@ public final class Main {
     }
 
     private static CommandLine configure(CommandLine parser, Pagetwin root) {
-        parser.setColorScheme(Help.defaultColorScheme(Terminal.colours() ? Help.Ansi.ON : Help.Ansi.OFF));
+        parser.setColorScheme(Help.defaultColorScheme(Terminal.usesColours() ? Help.Ansi.ON : Help.Ansi.OFF));
         // If this jar lacks the "pagetwin linux" commands, the footer of the help says how to get to them.
         if (!parser.getSubcommands().containsKey(OldSpellings.SECOND_PROGRAM)) {
-            parser.getCommandSpec().usageMessage().footer("", OldSpellings.POINTER);
+            parser.getCommandSpec().usageMessage().footer("", OldSpellings.SECOND_PROGRAM_FOOTER);
         }
         parser.setUsageHelpWidth(Wrap.WIDTH);
         parser.setParameterExceptionHandler((e, args) -> reportBadUsage(e));
-        parser.setExecutionExceptionHandler((e, command, parsed) -> failed(root, command.getErr(), e));
+        parser.setExecutionExceptionHandler((e, command, parsed) -> reportError(root, command.getErr(), e));
         return parser;
     }
 
@@ -122,7 +122,7 @@ public final class Main {
     }
 
     /** Prints the error that has ended a command, and returns its exit code. */
-    static int failed(Pagetwin root, PrintWriter err, Throwable e) {
+    static int reportError(Pagetwin root, PrintWriter err, Throwable e) {
         if (e instanceof JavacError error) {
             error.lines().forEach(err::println);
             return ExitCode.BAD_INPUT;
@@ -147,7 +147,7 @@ public final class Main {
     private static int reportUnexpected(Pagetwin root, PrintWriter err, Throwable e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof OutOfMemoryError) {
-                err.println("pagetwin: INCONCLUSIVE: " + fullHeap());
+                err.println("pagetwin: INCONCLUSIVE: " + fullHeapMessage());
                 return ExitCode.INCONCLUSIVE;
             }
         }
@@ -155,7 +155,7 @@ public final class Main {
     }
 
     /** The out-of-memory message. */
-    static String fullHeap() {
+    static String fullHeapMessage() {
         long maxMib = Runtime.getRuntime().maxMemory() / (1024 * 1024);
         return String.format(
                 Locale.ROOT, "the heap of %,d MiB is full; PAGETWIN_JAVA_OPTS=-Xmx%dm gives more", maxMib, 2 * maxMib);

@@ -26,11 +26,11 @@ final class ModelCatalogs {
     private ModelCatalogs() {}
 
     static Catalog designs() {
-        return Catalog.of(Designs.ALL, design -> List.of(design.name(), Designs.descriptionOf(design)), DesignJson::of);
+        return Catalog.ofItems(Designs.ALL, design -> List.of(design.name(), Designs.descriptionOf(design)), DesignJson::of);
     }
 
     static Catalog presets(List<Preset> presets) {
-        return Catalog.of(presets, ModelCatalogs::describePreset, PresetEntryJson::of);
+        return Catalog.ofItems(presets, ModelCatalogs::describePreset, PresetEntryJson::of);
     }
 
     /**
@@ -49,7 +49,7 @@ final class ModelCatalogs {
     }
 
     static Catalog bugs() {
-        return Catalog.of(SeededBugs.ALL, ModelCatalogs::describeBug, BugJson::of);
+        return Catalog.ofItems(SeededBugs.ALL, ModelCatalogs::describeBug, BugJson::of);
     }
 
     /**
@@ -67,7 +67,7 @@ final class ModelCatalogs {
     }
 
     static Catalog invariants() {
-        return Catalog.of(Property.all(), Property::lines, Property::json);
+        return Catalog.ofItems(Property.all(), Property::lines, Property::json);
     }
 
     /**
@@ -82,7 +82,7 @@ final class ModelCatalogs {
         if (kinds.isEmpty()) {
             throw new BadInput("list ops: found '" + word + "', expected a part of an operation's name");
         }
-        return Catalog.of(kinds, kind -> OpHelp.lines(kind, bounds), kind -> OperationJson.of(kind, bounds));
+        return Catalog.ofItems(kinds, kind -> OpHelp.lines(kind, bounds), kind -> OperationJson.of(kind, bounds));
     }
 
     private record DesignJson(String name, String sentence) {
@@ -132,7 +132,7 @@ final class ModelCatalogs {
             kind.args()
                     .forEach(arg -> arguments.put(arg.name(), arg.domain(bounds).size()));
             return new OperationJson(
-                    kind.name(), OpHelp.meaning(kind), Output.lower(kind.actor()), kind.count(bounds), arguments);
+                    kind.name(), OpHelp.meaning(kind), Output.lowerCaseName(kind.actor()), kind.count(bounds), arguments);
         }
     }
 }

@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Recognizes a command line in the syntax of version 3.0, and tells the user what to type now. {@link Main} calls
- * {@link #error} before it runs a command.
+ * {@link #findError} before it runs a command.
  *
  * <p>pagetwin has two programs. The first tests the Java model. The second, {@code pagetwin linux}, tests Linux's own
  * code. In version 3.0 there was a single program, so most changes move a command to the second program:
@@ -40,7 +40,7 @@ final class OldSpellings {
      * {@code pagetwin linux --help} works even then, because the launcher script builds the second program on first
      * use.
      */
-    static final String POINTER = "To test Linux's own code, see pagetwin linux --help.";
+    static final String SECOND_PROGRAM_FOOTER = "To test Linux's own code, see pagetwin linux --help.";
 
     /** The commands that only the second program has. */
     private static final Set<String> MOVED_COMMANDS = Set.of("run", "setup", "conform");
@@ -50,7 +50,7 @@ final class OldSpellings {
     /**
      * The commands that both programs have. With one of the {@link #MOVED_OPTIONS}, the user means the second program.
      */
-    private static final Set<String> SPLIT_COMMANDS = Set.of("check", "explore", "replay", "shrink", "show", "list");
+    private static final Set<String> COMMANDS_OF_BOTH_PROGRAMS = Set.of("check", "explore", "replay", "shrink", "show", "list");
 
     /**
      * The options that only the second program has, with or without {@code =value}. {@code LLVM=1} counts as an option,
@@ -114,7 +114,7 @@ final class OldSpellings {
      * @param commands the names of the commands that the parser knows. They include {@code linux} only if the second
      *     program is available
      */
-    static @Nullable String error(List<String> args, Set<String> commands) {
+    static @Nullable String findError(List<String> args, Set<String> commands) {
         // The command is the first operand.
         int commandIndex = IntStream.range(0, args.size())
                 .filter(i -> isOperand(args, i))
@@ -124,7 +124,7 @@ final class OldSpellings {
             return null;
         }
         OldSpellings line = new OldSpellings(args, commandIndex);
-        if (line.topic().equals(SECOND_PROGRAM) && !commands.contains(SECOND_PROGRAM)) {
+        if (line.commandOrHelpTopic().equals(SECOND_PROGRAM) && !commands.contains(SECOND_PROGRAM)) {
             return "linux: this build lacks the second program; it needs a checkout with checker/linux, or the release archive";
         }
         // The two kinds of file now go to different programs, so no single command can be suggested.
@@ -144,7 +144,7 @@ final class OldSpellings {
     }
 
     /** The command, or for {@code help X} the command X. */
-    private String topic() {
+    private String commandOrHelpTopic() {
         return command.equals("help") && !operands.isEmpty() ? operands.get(0) : command;
     }
 
@@ -195,7 +195,7 @@ final class OldSpellings {
 
     /** Whether the command keeps its name, but must now be preceded by {@code linux}. */
     private boolean hasMovedToSecondProgram() {
-        if (MOVED_COMMANDS.contains(topic())) {
+        if (MOVED_COMMANDS.contains(commandOrHelpTopic())) {
             return true;
         }
         if (command.equals("list") && !operands.isEmpty() && MOVED_LISTS.contains(operands.get(0))) {
@@ -207,7 +207,7 @@ final class OldSpellings {
         if (Set.of("replay", "shrink", "show").contains(command) && hasOnlyCounterexampleOfKernel()) {
             return true;
         }
-        return SPLIT_COMMANDS.contains(command)
+        return COMMANDS_OF_BOTH_PROGRAMS.contains(command)
                 && (hasMovedOption() || arguments.stream().anyMatch(OldSpellings::isMovedFile));
     }
 

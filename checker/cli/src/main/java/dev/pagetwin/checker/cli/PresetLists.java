@@ -21,14 +21,14 @@ final class PresetLists {
         if (!names.isEmpty()) {
             List<String> wanted =
                     PresetSelection.ofFeatures("list features", names).features();
-            return Catalog.of(
+            return Catalog.ofItems(
                     Features.ALL.stream()
                             .filter(feature -> wanted.contains(feature.name()))
                             .toList(),
                     PresetLists::inFull,
                     feature -> feature);
         }
-        return Catalog.of(
+        return Catalog.ofItems(
                 Features.ALL,
                 feature -> List.of(String.format(Locale.ROOT, "%-12s %s", feature.name(), feature.about())),
                 feature -> feature);

@@ -73,7 +73,7 @@ final class ReplayCommand extends Command {
                 /* threads= */ null,
                 out,
                 context -> {
-                    Design design = designs.selected();
+                    Design design = designs.loadIfSelected();
                     return new FileCheck(design, comparison.of(design), context).run(inputs);
                 });
     }

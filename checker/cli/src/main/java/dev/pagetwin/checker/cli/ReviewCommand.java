@@ -15,8 +15,8 @@ import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.Question;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.reviews.Answers;
-import dev.pagetwin.checker.reviews.Answers.Answer;
+import dev.pagetwin.checker.reviews.ReviewAnswerer;
+import dev.pagetwin.checker.reviews.ReviewAnswerer.Answer;
 import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.CopyRace;
 import dev.pagetwin.checker.reviews.Review;
@@ -88,9 +88,9 @@ final class ReviewCommand extends Command {
     /** @throws BadInput if the series is unknown, an option does not apply, or a file cannot be written */
     @Override
     public Integer call() {
-        boolean comparesPolicies = policies.wanted(seriesName);
+        boolean comparesPolicies = policies.isRequestedFor(seriesName);
         if (!comparesPolicies) {
-            reject("without --policies", "--pages", "--ratio", "--block", "--ticks", "--seed");
+            rejectOptions("without --policies", "--pages", "--ratio", "--block", "--ticks", "--seed");
         }
         boolean isTagStorage = seriesName.equals(BlockReservation.NAME);
         return isTagStorage ? reviewTagStorage() : reviewSeries();
@@ -103,11 +103,11 @@ final class ReviewCommand extends Command {
             List<String> known = Names.seriesNames();
             throw BadInput.unknown("review", seriesName, "one of " + String.join(", ", known), known, "help review");
         }
-        Review review = posted ? fullReview.withoutOthers() : fullReview;
+        Review review = posted ? fullReview.withoutAlternatives() : fullReview;
         if (out != null) {
             Output.checkWritable(out);
         }
-        pollsStop();
+        stopGracefullyOnSignal();
         ReviewReport report;
         try (ProgressReporter reporter = progressReporter("review")) {
             report = answerAndPrint(review, reporter);
@@ -117,15 +117,15 @@ final class ReviewCommand extends Command {
 
     /** Runs {@code review tag-storage}, and returns the exit code. */
     private int reviewTagStorage() {
-        reject("with " + seriesName + ", which has no other designs to leave out", "--posted");
-        if (policies.wanted(seriesName)) {
-            reject("with --policies", "--out");
+        rejectOptions("with " + seriesName + ", which has no other designs to leave out", "--posted");
+        if (policies.isRequestedFor(seriesName)) {
+            rejectOptions("with --policies", "--out");
             return comparePolicies();
         }
         if (out != null) {
             Output.checkWritable(out);
         }
-        pollsStop();
+        stopGracefullyOnSignal();
         List<BlockReservation.Question> questions = BlockReservation.questions();
         // The table that compares the tag blocks that are needed with the blocks that are reserved.
         List<BlockReservation.Row> grid = BlockReservation.grid();
@@ -133,33 +133,33 @@ final class ReviewCommand extends Command {
         TagStorageReport report =
                 new TagStorageReport(questions, grid, /* race= */ List.of(), /* interrupted= */ false);
         try (ProgressReporter reporter = progressReporter("review")) {
-            show(report.reservationLines(paint()), reporter);
+            printPart(report.reservationLines(colours()), reporter);
             // The second part: mprotect tags a page while it migrates to a frame without tag storage. Each way to
             // handle that race is searched.
-            List<CopyRace> race = CopyRace.answers(newAnswers(reporter));
+            List<CopyRace> race = CopyRace.checkAllHandlings(newAnswers(reporter));
             race.forEach(row -> writeCounterexample(row.answer()));
             report = new TagStorageReport(questions, grid, race, /* interrupted= */ stop().shouldStop());
-            show(report.raceLines(paint()), reporter);
+            printPart(report.raceLines(colours()), reporter);
         }
         return printVerdict(report::json, report.sentence(), report.verdict());
     }
 
     /** Runs {@code review tag-storage --policies}, and returns the exit code. */
     private int comparePolicies() {
-        pollsStop();
+        stopGracefullyOnSignal();
         // The introduction is printed from a report that has no results yet.
         PoliciesReport report = new PoliciesReport(new PolicyComparison(policies.size(), policies.seed(), List.of()));
         try (ProgressReporter reporter = progressReporter("review")) {
-            show(report.introduction(), reporter);
+            printPart(report.introduction(), reporter);
             // Run the simulations. The lambda prints the results of each workload as soon as they are known.
-            report = new PoliciesReport(PolicyComparison.of(
+            report = new PoliciesReport(PolicyComparison.runAll(
                     policies.size(),
                     policies.seed(),
                     reporter,
                     stop(),
                     (workload, resultsSoFar) ->
-                            show(new PoliciesReport(resultsSoFar).lines(workload, paint()), reporter)));
-            show(report.legend(paint()), reporter);
+                            printPart(new PoliciesReport(resultsSoFar).lines(workload, colours()), reporter)));
+            printPart(report.legend(colours()), reporter);
         }
         return printVerdict(report::json, report.sentence(), report.verdict());
     }
@@ -168,7 +168,7 @@ final class ReviewCommand extends Command {
      * Prints a part of the text report immediately, after erasing the progress line. Prints nothing with {@code --json}
      * or {@code --quiet}.
      */
-    private void show(List<String> lines, ProgressReporter reporter) {
+    private void printPart(List<String> lines, ProgressReporter reporter) {
         if (!json && !root().quiet()) {
             reporter.clear();
             print(lines);
@@ -184,7 +184,7 @@ final class ReviewCommand extends Command {
             if (!root().quiet()) {
                 out().println();
             }
-            conclude(verdict, verdict + ": " + sentence);
+            printVerdictLine(verdict, verdict + ": " + sentence);
         }
         return verdict.exitCode();
     }
@@ -194,52 +194,52 @@ final class ReviewCommand extends Command {
      * Each fix that reviewers proposed follows. The alternative designs are checked last.
      */
     private ReviewReport answerAndPrint(Review review, ProgressReporter reporter) {
-        Answers answers = newAnswers(reporter);
-        show(List.of(paint().strong(review.series().name() + ", as posted:")), reporter);
+        ReviewAnswerer answers = newAnswers(reporter);
+        printPart(List.of(colours().strong(review.postedSeries().name() + ", as posted:")), reporter);
         // The lambda is called for each concern that a reviewer has raised, as soon as its answer is known.
-        List<Answer> seriesAnswers = answers.answerAll(review, review.series(), (concern, answer) -> {
+        List<Answer> seriesAnswers = answers.answerAll(review, review.postedSeries(), (concern, answer) -> {
             writeCounterexample(answer);
-            showAnswer(concern.question(), answer, reporter);
+            printAnswer(concern.question(), answer, reporter);
         });
         // Some questions are answered with the series' known bugs fixed, and not with the series as posted. Print a
         // footnote that says which.
-        List<String> footnote = ReviewReport.rest(review, /* pass= */ "PASS");
-        showUnlessInterrupted(footnote, reporter);
+        List<String> footnote = ReviewReport.fixedSeriesFootnote(review, /* pass= */ "PASS");
+        printUnlessInterrupted(footnote, reporter);
         List<List<Answer>> proposals = new ArrayList<>();
         for (Design design : review.proposals()) {
-            showUnlessInterrupted(List.of("", paint().strong(design.name() + ", proposed in the review:")), reporter);
+            printUnlessInterrupted(List.of("", colours().strong(design.name() + ", proposed in the review:")), reporter);
             proposals.add(answers.answerAll(
-                    review, design, (concern, answer) -> showAnswer(concern.question(), answer, reporter)));
+                    review, design, (concern, answer) -> printAnswer(concern.question(), answer, reporter)));
         }
         // An alternative is not asked the questions one by one. It is checked in each preset that a question uses.
         List<List<Answer>> alternatives = new ArrayList<>();
-        for (Design design : review.others()) {
-            showUnlessInterrupted(
-                    List.of("", paint().strong(design.name() + ", in the presets of these questions:")), reporter);
+        for (Design design : review.alternatives()) {
+            printUnlessInterrupted(
+                    List.of("", colours().strong(design.name() + ", in the presets of these questions:")), reporter);
             alternatives.add(answers.checkAlternative(
-                    review, design, answer -> showAnswer(answer.preset().name(), answer, reporter)));
+                    review, design, answer -> printAnswer(answer.preset().name(), answer, reporter)));
         }
         return new ReviewReport(review, seriesAnswers, proposals, alternatives, stop().shouldStop());
     }
 
     /** Prints the answer to one question, or the result for one preset. */
-    private void showAnswer(String subject, Answer answer, ProgressReporter reporter) {
+    private void printAnswer(String subject, Answer answer, ProgressReporter reporter) {
         // A search that Ctrl-C cut short has no answer to print. The verdict line counts such questions.
-        boolean isConclusive = answer.counterexample() != null || answer.complete();
+        boolean isConclusive = answer.counterexample() != null || answer.isComplete();
         if (!stop().shouldStop() || isConclusive) {
-            show(ReviewReport.lines(subject, answer, paint()), reporter);
+            printPart(ReviewReport.answerLines(subject, answer, colours()), reporter);
         }
     }
 
-    private void showUnlessInterrupted(List<String> lines, ProgressReporter reporter) {
+    private void printUnlessInterrupted(List<String> lines, ProgressReporter reporter) {
         if (!stop().shouldStop()) {
-            show(lines, reporter);
+            printPart(lines, reporter);
         }
     }
 
     /** Creates the object that answers questions: from a committed counterexample, or else by {@link #explore}. */
-    private Answers newAnswers(ProgressReporter reporter) {
-        return new Answers(question -> explore(question, reporter), stop());
+    private ReviewAnswerer newAnswers(ProgressReporter reporter) {
+        return new ReviewAnswerer(question -> explore(question, reporter), stop());
     }
 
     /** Answers a question by exhaustive search. */
@@ -255,7 +255,7 @@ final class ReviewCommand extends Command {
     private void writeCounterexample(Answer answer) {
         Counterexample cex = answer.counterexample();
         if (cex != null && out != null) {
-            tryWrite(out.resolve(cex.id() + Counterexamples.EXTENSION), cex, json);
+            tryWriteCounterexample(out.resolve(cex.id() + Counterexamples.EXTENSION), cex, json);
         }
     }
 }

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.cli;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.CompareOptions;
 import dev.pagetwin.checker.cli.options.DesignOptions;
-import dev.pagetwin.checker.cli.serve.Opening;
+import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.twin.Design;
@@ -49,15 +49,15 @@ final class ShowCommand extends Command {
     public Integer call() {
         if (outputs.serves()) {
             return outputs.serve(
-                    this, designs.selected(), selected -> Opening.of(file, selected, comparison.of(selected)));
+                    this, designs.loadIfSelected(), selected -> ServedModel.openFile(file, selected, comparison.of(selected)));
         }
         Path given = ShowOptions.required(file);
         CexFiles.Input input = CexFiles.input(given);
         StepShow steps = outputs.of(this);
         if (!steps.usesDesign(input)) {
-            reject("with --json or --quiet, which do not run the steps", "--design", "--classpath", "--strict");
+            rejectOptions("with --json or --quiet, which do not run the steps", "--design", "--classpath", "--strict");
         }
-        Design selected = designs.selected();
+        Design selected = designs.loadIfSelected();
         return steps.show(given, input, selected, comparison.of(selected));
     }
 }

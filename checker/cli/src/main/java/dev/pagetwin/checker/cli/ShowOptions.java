@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
-import dev.pagetwin.checker.cli.serve.Opening;
+import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
@@ -62,10 +62,10 @@ public final class ShowOptions {
      * @param selected the design that the options name, or null
      * @param opening gives the first page for that design
      */
-    public int serve(Command command, @Nullable Design selected, Function<@Nullable Design, Opening> opening) {
-        command.reject("with --serve", "--html", "--itf", "--json");
+    public int serve(Command command, @Nullable Design selected, Function<@Nullable Design, ServedModel> opening) {
+        command.rejectOptions("with --serve", "--html", "--itf", "--json");
         if (selected == null) {
-            command.reject("without --design", "--strict");
+            command.rejectOptions("without --design", "--strict");
         }
         return StepShow.serve(command, opening.apply(selected));
     }

@@ -56,7 +56,7 @@ final class SpecCommand extends Command {
     public Integer call() {
         Path site = directory;
         if (site != null) {
-            reject("with a directory", "--update", "--search");
+            rejectOptions("with a directory", "--update", "--search");
             writeSite(site);
         } else if (update || search) {
             updateCheckout(Path.of(System.getProperty("pagetwin.root", "")));
@@ -74,7 +74,7 @@ final class SpecCommand extends Command {
         }
         try (ProgressReporter progress = progressReporter("spec")) {
             Map<String, String> files = SpecSite.files(progress);
-            files.keySet().forEach(name -> Output.checkFile("spec", site.resolve(name)));
+            files.keySet().forEach(name -> Output.checkWritableFile("spec", site.resolve(name)));
             files.forEach((name, text) -> Output.write(site.resolve(name), text));
         }
         reportWritten(index);
@@ -109,7 +109,7 @@ final class SpecCommand extends Command {
     }
 
     private static String read(Path page) {
-        return new String(Directories.bytes(page), StandardCharsets.UTF_8);
+        return new String(Directories.readBytes(page), StandardCharsets.UTF_8);
     }
 
     private void reportWritten(Path file) {

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
-import dev.pagetwin.checker.cli.serve.Opening;
+import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.cli.serve.StepServer;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -60,8 +60,8 @@ public final class StepShow {
 
     /** @throws BadInput if an output is not writable */
     public StepShow(Command command, @Nullable Path html, @Nullable Path itf, boolean json) {
-        Output.checkFile("--html", html);
-        Output.checkFile("--itf", itf);
+        Output.checkWritableFile("--html", html);
+        Output.checkWritableFile("--itf", itf);
         this.command = command;
         this.html = html;
         this.itf = itf;
@@ -72,9 +72,9 @@ public final class StepShow {
      * Implements {@code show --serve}: runs the web server with which the user takes steps in a browser, until Ctrl-C.
      * Returns the exit code.
      */
-    public static int serve(Command command, Opening opening) {
+    public static int serve(Command command, ServedModel opening) {
         try (StepServer server = StepServer.start(opening)) {
-            command.pollsStop();
+            command.stopGracefullyOnSignal();
             command.out().println("Open " + server.address() + " in a browser. Ctrl-C stops the server.");
             command.out().flush();
             server.serveUntil(command.stop());
@@ -107,7 +107,7 @@ public final class StepShow {
         // may also be the name of one of pagetwin's seeded (deliberate) bugs, which is left as it is.
         String name = (Files.exists(file) ? file.toAbsolutePath().normalize() : file).toString();
         // Refuse a file that holds system calls for a real kernel.
-        Opening.requireModelSteps(input);
+        ServedModel.requireModelSteps(input);
         boolean isStepFile = StepFileRunner.isStepFile(input);
         if (isStepFile) {
             showStepFile(input, name, selected == null ? Designs.reference() : selected, compare);
@@ -116,7 +116,7 @@ public final class StepShow {
         } else {
             CexFile cexFile = input.steps();
             // Refuse --strict, since a counterexample records its own mode of comparison.
-            command.reject("in show, since the file says how it was judged", "--strict");
+            command.rejectOptions("in show, since the file says how it was judged", "--strict");
             // Null if the user has chosen no design, and the file names a design that is not available.
             Design design = DesignTarget.designToRun(cexFile.counterexample(), selected);
             showFailure(cexFile, design, ReplayCommands.forCexFile(cexFile.counterexample(), design, name));
@@ -174,17 +174,17 @@ public final class StepShow {
 
     /** Writes the HTML and ITF files for a run without a failure. */
     private void writePassing(String source, String title, Bounds bounds, Design design, Compare compare, Run run) {
-        if (run.ops().size() > Opening.mostSteps(bounds)) {
+        if (run.ops().size() > ServedModel.maxSteps(bounds)) {
             throw new BadInput(source + ": found " + run.ops().size() + " steps, expected at most "
-                    + Opening.mostSteps(bounds) + " for --html or --itf on a machine of this size");
+                    + ServedModel.maxSteps(bounds) + " for --html or --itf on a machine of this size");
         }
         RecordedRun recording = RecordedRun.of(bounds, design, compare, run.ops());
         List<Counterexample.Step> steps = Counterexample.stepsOf(run);
-        write(
+        writeIfRequested(
                 html,
                 () -> CexPage.ofPassing(title, "by-hand", steps, recording, design)
                         .html());
-        write(itf, () -> Json.text(Itf.of(source, title, steps, recording)) + "\n");
+        writeIfRequested(itf, () -> Json.text(Itf.of(source, title, steps, recording)) + "\n");
     }
 
     /**
@@ -203,16 +203,16 @@ public final class StepShow {
             // Run the steps again, so that the user sees what the design itself prints.
             Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
         }
-        write(
+        writeIfRequested(
                 html,
                 () -> CexPage.ofFailure(cex, recording, design, replayCommand).html());
-        write(itf, () -> Json.text(Itf.of(cex, withAllStates(cex, design, recording))) + "\n");
+        writeIfRequested(itf, () -> Json.text(Itf.of(cex, withAllStates(cex, design, recording))) + "\n");
         if (json) {
             command.printJson(CexJson.of(cex));
         } else if (command.root().quiet() && !writesFiles()) {
             command.out().println(Output.oneLine(cex.id() + ": " + FailureSentence.of(cex)));
         } else if (!writesFiles()) {
-            command.print(CexText.lines(cex, recording, command.paint()));
+            command.print(CexText.lines(cex, recording, command.colours()));
             if (design == null) {
                 command.out().println();
                 command.print(Wrap.words("", "Shown as recorded, not replayed: " + DesignTarget.unknownDesignMessage(cex)));
@@ -238,7 +238,7 @@ public final class StepShow {
     }
 
     /** Writes an output if it is asked for, and says so unless that would disturb --json or --quiet. */
-    public void write(@Nullable Path target, Supplier<String> text) {
+    public void writeIfRequested(@Nullable Path target, Supplier<String> text) {
         if (target != null) {
             Output.write(target, text.get());
             if (!json && !command.root().quiet()) {

@@ -48,11 +48,11 @@ class CiFilesTest {
     /** Also in a module that only a profile builds, or that lies below another. */
     @Test
     void eachServiceOfOursNamesClassesThatExist() throws IOException {
-        List<Path> services = Directories.directories(ROOT.resolve("checker")).stream()
-                .flatMap(module -> Stream.concat(Stream.of(module), Directories.directories(module).stream()))
+        List<Path> services = Directories.subdirectories(ROOT.resolve("checker")).stream()
+                .flatMap(module -> Stream.concat(Stream.of(module), Directories.subdirectories(module).stream()))
                 .map(module -> module.resolve("src/main/resources/META-INF/services"))
                 .filter(Files::isDirectory)
-                .flatMap(directory -> Directories.files(directory).stream())
+                .flatMap(directory -> Directories.filesBelow(directory).stream())
                 .toList();
         assertThat(services).isNotEmpty();
         for (Path service : services) {

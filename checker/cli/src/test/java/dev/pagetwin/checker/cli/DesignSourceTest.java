@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class DesignSourceTest {
     static final Path EXAMPLE = Path.of(System.getProperty("pagetwin.root"), "checker/example");
-    static final String CORRECT = Directories.text(EXAMPLE.resolve("src/main/java/example/BySlot.java"));
+    static final String CORRECT = Directories.readLatin1(EXAMPLE.resolve("src/main/java/example/BySlot.java"));
     static final String LEAKING = CORRECT.replace("saved.remove(slot);", "");
 
     private static final Path STEPS = EXAMPLE.resolve("swapoff.steps");
@@ -47,10 +47,10 @@ class DesignSourceTest {
 
         assertThat(run.code()).isEqualTo(ExitCode.FAIL);
         assertThat(run.out()).contains("BySlot.java:22", ".cex --design " + design + "\n");
-        assertThat(Directories.files(tree)).containsExactly(design);
-        assertThat(Directories.files(out))
+        assertThat(Directories.filesBelow(tree)).containsExactly(design);
+        assertThat(Directories.filesBelow(out))
                 .as("the HTML report has the source")
-                .anyMatch(page -> Directories.text(page).contains("the lock refuses it"));
+                .anyMatch(page -> Directories.readLatin1(page).contains("the lock refuses it"));
     }
 
     @Test
@@ -60,7 +60,7 @@ class DesignSourceTest {
         assertThat(CliRun.of("explore", "--design", design, "--features", "swap,zap", "--out", out)
                         .code())
                 .isEqualTo(ExitCode.FAIL);
-        Path file = Directories.files(out).get(0);
+        Path file = Directories.filesBelow(out).get(0);
         assertThat(CliRun.of("replay", file, "--design", design).code()).isEqualTo(ExitCode.FAIL);
         assertThat(CliRun.of("show", file, "--design", design).out()).contains("BySlot.java:21");
         assertThat(CliRun.of("shrink", file, "--design", design).err()).isEmpty();

@@ -248,7 +248,7 @@ class DesignWatchTest {
             Files.copy(compiled.classes().resolve("example/BySlot.class"), zip);
         }
         compiled.discard();
-        Files.write(jar, Directories.bytes(whole));
+        Files.write(jar, Directories.readBytes(whole));
     }
 
     @Test

@@ -124,7 +124,7 @@ public final class MarkdownPages {
 
     /** The pages that git tracks or would add. Without git or a repository, all pages outside the build directories. */
     static List<Path> pages() throws IOException {
-        if (Files.exists(ROOT.resolve(".git")) && Subprocess.onPath("git") != null) {
+        if (Files.exists(ROOT.resolve(".git")) && Subprocess.findOnPath("git") != null) {
             // In a container, the checkout may belong to another user. Naming the repository permits that.
             Process git = new ProcessBuilder("git", "--git-dir=.git", "ls-files", "-zco", "--exclude-standard", "*.md")
                     .directory(ROOT.toFile())

@@ -170,7 +170,7 @@ class TargetOptionsTest {
     void noDeclaredOptionIsSentToTheSecondProgram() {
         CliRun.parser().getSubcommands().forEach((name, command) -> {
             for (OptionSpec option : command.getCommandSpec().options()) {
-                assertThat(OldSpellings.error(List.of(name, option.longestName()), Set.of()))
+                assertThat(OldSpellings.findError(List.of(name, option.longestName()), Set.of()))
                         .isNull();
             }
         });

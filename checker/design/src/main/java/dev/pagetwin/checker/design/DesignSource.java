@@ -122,7 +122,7 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
             TEMPORARY.add(directory);
             return directory;
         } catch (IOException e) {
-            throw Directories.failed(Path.of(System.getProperty("java.io.tmpdir")), e);
+            throw Directories.cannotWrite(Path.of(System.getProperty("java.io.tmpdir")), e);
         }
     }
 

@@ -49,7 +49,7 @@ final class MissingClass {
         if (source != null) {
             return "there is only the source " + source + "; give that file to --design";
         }
-        String similarName = Suggestion.of(
+        String similarName = Suggestion.closestName(
                 simpleName(className),
                 classes.stream().map(MissingClass::simpleName).toList());
         for (String name : classes) {

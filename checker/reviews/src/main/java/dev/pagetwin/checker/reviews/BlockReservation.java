@@ -56,17 +56,17 @@ public final class BlockReservation {
     /**
      * A named formula for the range of tag blocks to reserve.
      *
-     * @param maker creates the object that computes the formula for a region
+     * @param rangeFactory creates the object that computes the formula for a region
      */
-    public record Formula(String name, Function<TagRegion, BlockRange> maker) {
+    public record Formula(String name, Function<TagRegion, BlockRange> rangeFactory) {
         /** Applies the formula to a tag storage region. */
-        public BlockRange in(Region region) {
-            return maker.apply(Reference.region(region));
+        public BlockRange rangeIn(Region region) {
+            return rangeFactory.apply(Reference.region(region));
         }
 
         /** Compares the blocks reserved for these pages with the blocks needed. */
         public Reserved reserved(Region region, int first, int pages) {
-            BlockRange range = in(region);
+            BlockRange range = rangeIn(region);
             Set<Integer> reserved = new HashSet<>();
             // The formula gives the number of the first block and a count. start() turns a block number into a PFN.
             for (int i = 0; i < range.count(first, pages); i++) {
@@ -91,7 +91,7 @@ public final class BlockReservation {
      */
     public record Reserved(int blocks, int missing, int surplus) {
         /** Whether exactly the needed blocks are reserved. */
-        public boolean right() {
+        public boolean isExact() {
             return missing == 0 && surplus == 0;
         }
     }
@@ -99,14 +99,14 @@ public final class BlockReservation {
     /**
      * A review question about one allocation.
      *
-     * @param start the region's first data PFN
-     * @param size the number of data pages in the region
-     * @param block the tag storage pages in a block
-     * @param first the allocation's first PFN
+     * @param regionStart the region's first data PFN
+     * @param regionPages the number of data pages in the region
+     * @param pagesPerBlock the tag storage pages in a block
+     * @param firstPfn the allocation's first PFN
      */
-    public record Question(String question, int start, int size, int block, int order, int first) {
+    public record Question(String question, int regionStart, int regionPages, int pagesPerBlock, int order, int firstPfn) {
         private Region region() {
-            return BlockReservation.region(start, size, block);
+            return BlockReservation.region(regionStart, regionPages, pagesPerBlock);
         }
 
         private int pages() {
@@ -114,21 +114,21 @@ public final class BlockReservation {
         }
 
         /** How many pages of tag storage are needed. */
-        public int needed() {
-            return block * Blocks.of(region(), first, pages()).count();
+        public int neededPages() {
+            return pagesPerBlock * Blocks.of(region(), firstPfn, pages()).count();
         }
 
         /** The reservation that a formula makes for this allocation. */
         public Reserved reserved(Formula formula) {
-            return formula.reserved(region(), first, pages());
+            return formula.reserved(region(), firstPfn, pages());
         }
 
         /** How many pages are reserved beyond the region's end. */
-        public int beyond(Formula formula) {
+        public int pagesPastEnd(Formula formula) {
             Region region = region();
-            BlockRange range = formula.in(region);
+            BlockRange range = formula.rangeIn(region);
             // The PFN just after the last reserved block.
-            int end = range.start(range.first(first) + range.count(first, pages()));
+            int end = range.start(range.first(firstPfn) + range.count(firstPfn, pages()));
             int endOfTagStorage = region.tagStart() + region.tagPages();
             return Math.max(end - endOfTagStorage, 0);
         }
@@ -137,21 +137,21 @@ public final class BlockReservation {
     /**
      * One row of the comparison table.
      *
-     * @param start the region's first data PFN; only its offset within the span of one tag page matters
-     * @param block the tag storage pages in a block
-     * @param tagPages the positions that give this result. A position is the index, within its block, of the tag
+     * @param regionStart the region's first data PFN; only its offset within the span of one tag page matters
+     * @param pagesPerBlock the tag storage pages in a block
+     * @param positions the positions that give this result. A position is the index, within its block, of the tag
      *     storage page that covers the allocation's first page
-     * @param everywhere whether all positions give this result
-     * @param needed the number of blocks that are really needed
+     * @param holdsAtEveryPosition whether all positions give this result
+     * @param neededBlocks the number of blocks that are really needed
      * @param reserved the reservation made by each formula
      */
     public record Row(
-            int start,
-            int block,
+            int regionStart,
+            int pagesPerBlock,
             int order,
-            List<Integer> tagPages,
-            boolean everywhere,
-            int needed,
+            List<Integer> positions,
+            boolean holdsAtEveryPosition,
+            int neededBlocks,
             List<Reserved> reserved) {}
 
     /** The number of blocks that one allocation needs, and what each formula reserves for it. */
@@ -218,7 +218,7 @@ public final class BlockReservation {
             }
         }
         rows.sort(Comparator.comparing(Row::order)
-                .thenComparing(row -> row.tagPages().get(0)));
+                .thenComparing(row -> row.positions().get(0)));
         return rows;
     }
 

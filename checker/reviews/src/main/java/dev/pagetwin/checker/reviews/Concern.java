@@ -24,7 +24,7 @@ public record Concern(
     }
 
     /** A question expected to pass on the series as posted. */
-    static Concern posted(String question, String property, String preset) {
+    static Concern passingAsPosted(String question, String property, String preset) {
         return new Concern(question, property, preset, /* bug= */ null, /* asPosted= */ true);
     }
 

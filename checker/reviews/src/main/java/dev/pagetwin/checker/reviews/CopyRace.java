@@ -3,7 +3,7 @@ package dev.pagetwin.checker.reviews;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.TagStorageDesign;
-import dev.pagetwin.checker.reviews.Answers.Answer;
+import dev.pagetwin.checker.reviews.ReviewAnswerer.Answer;
 import java.util.List;
 
 /**
@@ -23,9 +23,9 @@ public record CopyRace(String handling, Answer answer) {
      * Checks four ways: two that ignore the race, the series' safeguard done right, and that safeguard as v3 has it.
      * Version 2 is left out, since its other bugs would end the search.
      */
-    public static List<CopyRace> answers(Answers answers) {
-        SeededBug writes = Review.bug("tagstorage-mprotect-race-writes-tags");
-        SeededBug skips = Review.bug("tagstorage-mprotect-race-loses-tags");
+    public static List<CopyRace> checkAllHandlings(ReviewAnswerer answers) {
+        SeededBug writes = Review.requireSeededBug("tagstorage-mprotect-race-writes-tags");
+        SeededBug skips = Review.requireSeededBug("tagstorage-mprotect-race-loses-tags");
         return List.of(
                 new CopyRace("writes them anyway", answers.replayOrSearch(writes)),
                 new CopyRace("skips them", answers.replayOrSearch(skips)),

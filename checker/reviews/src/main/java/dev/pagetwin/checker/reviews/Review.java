@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.reviews;
 
 import static dev.pagetwin.checker.reviews.Concern.passingOnceFixed;
-import static dev.pagetwin.checker.reviews.Concern.posted;
+import static dev.pagetwin.checker.reviews.Concern.passingAsPosted;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
@@ -15,7 +15,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A kernel patch series with the questions that its reviewers asked, for {@link Answers} to check on the model. A
+ * A kernel patch series with the questions that its reviewers asked, for {@link ReviewAnswerer} to check on the model. A
  * {@link Design} is the model of one version of the series. The constants of this class are the available reviews.
  *
  * <p>Each question names the property at risk and a preset, the small machine configuration to search. It is written in
@@ -31,14 +31,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ul>
  *
  * @param name the name on the command line
- * @param series the design as posted
- * @param rest the design with its known bugs fixed; used for the remaining questions, since a search stops at a bug
+ * @param postedSeries the design as posted
+ * @param fixedSeries the design with its known bugs fixed; used for the remaining questions, since a search stops at a bug
  * @param proposals alternatives proposed in review, checked question by question
- * @param others designs expected to pass everything
+ * @param alternatives designs expected to pass everything
  * @param concerns the questions
  */
 public record Review(
-        String name, Design series, Design rest, List<Design> proposals, List<Design> others, List<Concern> concerns) {
+        String name, Design postedSeries, Design fixedSeries, List<Design> proposals, List<Design> alternatives, List<Concern> concerns) {
     /** The series that saves SPARC ADI tags across swap and migration. */
     private static final Review ADI = new Review(
             "adi",
@@ -48,25 +48,25 @@ public record Review(
             List.of(AdiDesign.REPAIRED, Designs.reference()),
             List.of(
                     new Withheld("Saving tags fails: is the swap count restored?", "adi-swap-count")
-                            .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "SwapCountMatchesEntries"),
+                            .expectedToBreak(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "SwapCountMatchesEntries"),
                     uncovering("The save succeeds, the page is pinned: is it undone?", "adi-failed-unmap-leaks-tags"),
                     new Withheld("swapoff maps the page (unuse_pte): are the tags back?", "adi-swapoff")
-                            .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "ProgramReadsItsTags"),
+                            .expectedToBreak(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "ProgramReadsItsTags"),
                     new Withheld("A fault maps the page: are tags restored first?", "adi-fault")
-                            .in(AdiDesign.POSTED, "mremap+adi", Compare.STATE, "FlagAfterTags"),
+                            .expectedToBreak(AdiDesign.POSTED, "mremap+adi", Compare.STATE, "FlagAfterTags"),
                     uncovering("Migration succeeds or fails: are saved tags freed?", "adi-migration-leaks-tags"),
                     uncovering("The swap entry is zapped: are saved tags freed?", "adi-zap-leaks-tags"),
                     new Withheld("mremap moves the swap entry: do its tags follow?", "adi-mremap")
-                            .in(AdiDesign.POSTED, "mremap+adi", Compare.STATE, "NoLostTags"),
+                            .expectedToBreak(AdiDesign.POSTED, "mremap+adi", Compare.STATE, "NoLostTags"),
                     new Withheld("mprotect: does a program see only its own tags?", "adi-mprotect")
-                            .in(AdiDesign.POSTED, "mprotect+adi", Compare.RESULTS, "ProgramReadsItsTags"),
+                            .expectedToBreak(AdiDesign.POSTED, "mprotect+adi", Compare.RESULTS, "ProgramReadsItsTags"),
                     new Withheld("fork copies the swap entry: does the child get tags?", "adi-fork")
-                            .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "NoLostTags"),
+                            .expectedToBreak(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "NoLostTags"),
                     new Withheld("shmem is swapped out: are its tags saved?", "adi-shmem")
-                            .in(AdiDesign.POSTED, "tiny-adi-shmem", Compare.STATE, "NoLostTags"),
+                            .expectedToBreak(AdiDesign.POSTED, "tiny-adi-shmem", Compare.STATE, "NoLostTags"),
                     uncovering("THP split, then migration by PTE: are all saved tags freed?", "adi-split-leaks-tags"),
-                    posted("A PMD-mapped THP migrates: do its tags follow?", "NoLostTags", "tiny-adi-pmd"),
-                    posted("A PMD-mapped THP is split: are saved tags freed?", "NoLeakedTagStorage", "tiny-adi-pmd")));
+                    passingAsPosted("A PMD-mapped THP migrates: do its tags follow?", "NoLostTags", "tiny-adi-pmd"),
+                    passingAsPosted("A PMD-mapped THP is split: are saved tags freed?", "NoLeakedTagStorage", "tiny-adi-pmd")));
 
     /**
      * The arm64 MTE swap series of 2020. Later kernels free the swap slot before they set the PTE, which breaks this
@@ -81,7 +81,7 @@ public record Review(
             /* others= */ List.of(Designs.reference()),
             List.of(
                     new Withheld("Is PG_mte_tagged set before the tags are written?", "mte-2020-flag")
-                            .in(Mte2020Design.POSTED, "tiny-swap", Compare.STATE, "FlagAfterTags"),
+                            .expectedToBreak(Mte2020Design.POSTED, "tiny-swap", Compare.STATE, "FlagAfterTags"),
                     uncovering("The kernel frees the slot first, as from 5.18 on?", "mte-implicit-slot-freed-first"),
                     uncovering("Tags restored in the swap cache: are they saved again?", "mte-cached-forgets-drop"),
                     uncovering("The tags are restored twice: is it harmless?", "mte-2020-restores-over-newer-tags"),
@@ -107,47 +107,47 @@ public record Review(
             /* proposals= */ List.of(),
             /* others= */ List.of(ContpteDesign.MERGED, Designs.reference()),
             List.of(
-                    posted(
+                    passingAsPosted(
                             "Partial MADV_DONTNEED: is the block unfolded?",
                             "ContpteBlockIsWhole",
                             "tiny-contpte-dontneed"),
-                    posted(
+                    passingAsPosted(
                             "mprotect splits the VMA in a block: still valid?",
                             "ContpteBlockIsUniform",
                             "tiny-contpte-mprotect"),
-                    posted(
+                    passingAsPosted(
                             "munmap splits the VMA in a block: still valid?",
                             "ContpteBlockIsWhole",
                             "tiny-contpte-blocks"),
-                    posted(
+                    passingAsPosted(
                             "mlock splits the VMA in a block: may it stay contpte?",
                             "ContpteBlockIsOneFolio",
                             "tiny-contpte-mlock"),
-                    posted(
+                    passingAsPosted(
                             "try_to_unmap_one clears one PTE: are the rest valid?",
                             "ContpteBlockIsWhole",
                             "swap+contpte"),
-                    posted(
+                    passingAsPosted(
                             "mremap to another alignment: is CONT left behind?",
                             "ContpteBlockIsAligned",
                             "contpte+mremap"),
-                    posted(
+                    passingAsPosted(
                             "mremap to a congruent address: is it folded again?",
                             "ContpteBlockIsAligned",
                             "contpte+mremap+mprotect"),
-                    posted(
+                    passingAsPosted(
                             "PTEs are remapped one by one: folded when all match?",
                             "ContpteBlockIsUniform",
                             "swap+contpte"),
-                    posted(
+                    passingAsPosted(
                             "The folio migrates: is the new mapping contpte?",
                             "ContpteBlockIsOneFolio",
                             "contpte+migration+split"),
-                    posted(
+                    passingAsPosted(
                             "The folio is split: do its PTEs stay unfolded?",
                             "ContpteBlockIsOneFolio",
                             "contpte+migration+split"),
-                    posted(
+                    passingAsPosted(
                             "MADV_FREE of a folio: is only that folio cleaned?",
                             SeededBug.AGREEMENT,
                             "tiny-contpte-dontneed"),
@@ -161,7 +161,7 @@ public record Review(
                             "contpte+fork"),
                     uncovering("exit clears PTEs one by one: does the block stay valid?", "contpte-v2-exit-keeps-cont"),
                     new Withheld("Is every device fault resolved?", "contpte-v2-device")
-                            .in(ContpteDesign.V2, "tiny-contpte-four", Compare.STATE, SeededBug.AGREEMENT),
+                            .expectedToBreak(ContpteDesign.V2, "tiny-contpte-four", Compare.STATE, SeededBug.AGREEMENT),
                     uncovering("Flags are set in a block, as in v1: is it flushed?", "flags-forget-flush")));
 
     /** All available reviews. */
@@ -173,16 +173,16 @@ public record Review(
      */
     private record Withheld(String question, String id) {
         /** Completes the question: a search of this design and preset is expected to break this property. */
-        Concern in(Design design, String preset, Compare compare, String property) {
+        Concern expectedToBreak(Design design, String preset, Compare compare, String property) {
             return new Concern(question, new SeededBug(id, design.name(), preset, compare, property, question, design));
         }
     }
 
     private static Concern uncovering(String question, String bug) {
-        return new Concern(question, bug(bug));
+        return new Concern(question, requireSeededBug(bug));
     }
 
-    static SeededBug bug(String id) {
+    static SeededBug requireSeededBug(String id) {
         SeededBug bug = SeededBugs.named(id);
         if (bug == null) {
             throw new IllegalStateException("no bug " + id);
@@ -199,8 +199,8 @@ public record Review(
     }
 
     /** This review without the designs expected to pass, which take most of the time. */
-    public Review withoutOthers() {
-        return new Review(name, series, rest, proposals, /* others= */ List.of(), concerns);
+    public Review withoutAlternatives() {
+        return new Review(name, postedSeries, fixedSeries, proposals, /* others= */ List.of(), concerns);
     }
 
     /** The distinct presets that the questions use, in question order. */

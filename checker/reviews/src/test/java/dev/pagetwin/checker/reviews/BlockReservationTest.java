@@ -52,8 +52,8 @@ class BlockReservationTest {
             for (int first : aligned(0, block, pages)) {
                 Region region = region(0, first + pages, block);
                 needed.add(Blocks.of(region, first, pages).count());
-                v2.add(V2.in(region).count(first, pages));
-                v3.add(V3.in(region).count(first, pages));
+                v2.add(V2.rangeIn(region).count(first, pages));
+                v3.add(V3.rangeIn(region).count(first, pages));
             }
             assertThat(v2).hasSize(1);
             assertThat(v3).hasSize(1);
@@ -177,7 +177,7 @@ class BlockReservationTest {
     @CsvSource({"1, 0", "2, 16", "4, 48", "8, 112"})
     void v2ReachesPastTheEndOfTheRegionWithItsLastFolioOfOrder9(int block, int pages) {
         Region region = region(0, 2048, block);
-        BlockRange v2 = V2.in(region);
+        BlockRange v2 = V2.rangeIn(region);
         assertThat(v2.fits(1536, 512))
                 .as("as only the first block is looked at")
                 .isTrue();
@@ -214,7 +214,7 @@ class BlockReservationTest {
         assertThat(BlockReservation.FORMULAS
                         .get(3)
                         .reserved(region, first, 1 << order)
-                        .right())
+                        .isExact())
                 .isTrue();
     }
 

@@ -50,7 +50,7 @@ class BlocksOfRangesTest {
                     check(region, roundUp(start, pages), pages);
                     check(region, last - pages, pages);
                     check(region, last, pages);
-                    assertThat(OURS.in(region).fits(last + 1, pages)).isFalse();
+                    assertThat(OURS.rangeIn(region).fits(last + 1, pages)).isFalse();
                 }
             }
         }
@@ -68,7 +68,7 @@ class BlocksOfRangesTest {
     }
 
     private static void check(Region region, int first, int pages) {
-        BlockRange range = OURS.in(region);
+        BlockRange range = OURS.rangeIn(region);
         Blocks blocks = Blocks.of(region, first, pages);
         boolean same = range.fits(first, pages) && range.count(first, pages) == blocks.count();
         int sum = 0;

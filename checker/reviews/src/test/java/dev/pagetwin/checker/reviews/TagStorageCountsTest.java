@@ -101,7 +101,7 @@ class TagStorageCountsTest {
     private static Storage reserved(Formula way, int start, int block, int order, int first) {
         int pages = roundUp(Math.max(first + 2 * (1 << order), Region.RATIO * block * 40), Region.RATIO * block);
         Region region = new Region(start, pages, start + pages, pages / Region.RATIO, block, Region.RATIO);
-        Storage storage = new Storage(region, way.in(region));
+        Storage storage = new Storage(region, way.rangeIn(region));
         storage.reserve(first, 1 << order);
         return storage;
     }
@@ -216,7 +216,7 @@ class TagStorageCountsTest {
         everywhere(POWERS, (block, order, first) -> {
             int unreserved = Math.max(
                     (1 << order)
-                            - V3.in(reserved(V3, 0, block, order, first).region).count(first, 1 << order)
+                            - V3.rangeIn(reserved(V3, 0, block, order, first).region).count(first, 1 << order)
                                     * Region.RATIO
                                     * block,
                     0);

@@ -50,7 +50,7 @@ public abstract class Command implements Callable<Integer> {
      * @param mode completes the message "OPTION: has no effect ...", as in "without --resume"
      * @throws BadInput if one of the options was given
      */
-    public void reject(String mode, String... options) {
+    public void rejectOptions(String mode, String... options) {
         for (String option : options) {
             if (commandLine().getParseResult().hasMatchedOption(option)) {
                 throw new BadInput(option + ": has no effect " + mode);
@@ -69,8 +69,8 @@ public abstract class Command implements Callable<Integer> {
     }
 
     /** The colours for the output, which are plain unless it goes to a terminal. */
-    public Colours paint() {
-        return Terminal.colours() ? Colours.COLOURS : Colours.PLAIN;
+    public Colours colours() {
+        return Terminal.usesColours() ? Colours.COLOURS : Colours.PLAIN;
     }
 
     public void print(List<String> lines) {
@@ -82,16 +82,16 @@ public abstract class Command implements Callable<Integer> {
     }
 
     /** Prints the sentence with the verdict. With --quiet it stays on one line, and otherwise it is wrapped. */
-    public void conclude(Verdict verdict, String sentence) {
+    public void printVerdictLine(Verdict verdict, String sentence) {
         List<String> lines = root().quiet() ? List.of(sentence) : Wrap.words("", sentence);
-        lines.forEach(line -> out().println(paint().verdict(verdict, line)));
+        lines.forEach(line -> out().println(colours().verdict(verdict, line)));
     }
 
     /**
      * Writes a counterexample, and returns whether that succeeded. If the write fails, the error is reported at exit.
      * The counterexample is then printed so that it is not lost, except when the output is JSON.
      */
-    public boolean tryWrite(Path file, Counterexample cex, boolean json) {
+    public boolean tryWriteCounterexample(Path file, Counterexample cex, boolean json) {
         boolean written = root().tryWrite(() -> CexFiles.write(file, cex));
         if (!written && !json) {
             out().println(Counterexamples.print(cex));
@@ -103,8 +103,8 @@ public abstract class Command implements Callable<Integer> {
      * Declares that this command polls {@link #stop}. A signal such as Ctrl-C then only sets the stop flag, and the
      * command can report its partial results.
      */
-    public void pollsStop() {
-        root().interrupt().pollsStop();
+    public void stopGracefullyOnSignal() {
+        root().interrupt().stopGracefullyOnSignal();
     }
 
     /** The stop flag that a signal sets. */

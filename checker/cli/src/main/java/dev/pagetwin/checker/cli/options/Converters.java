@@ -136,11 +136,11 @@ public final class Converters {
 
     private static <E extends Enum<E>> E constant(String text, E[] constants) {
         for (E constant : constants) {
-            if (Output.lower(constant).equals(text)) {
+            if (Output.lowerCaseName(constant).equals(text)) {
                 return constant;
             }
         }
-        String choices = Arrays.stream(constants).map(Output::lower).collect(Collectors.joining(", "));
+        String choices = Arrays.stream(constants).map(Output::lowerCaseName).collect(Collectors.joining(", "));
         throw new TypeConversionException("'" + text + "' is not one of " + choices);
     }
 }

@@ -59,7 +59,7 @@ public final class DesignOptions {
     private final List<UserDesign> loaded = new CopyOnWriteArrayList<>();
 
     /** Whether either option was given. */
-    public boolean given() {
+    public boolean isGiven() {
         return !names.isEmpty() || !classpath.isEmpty();
     }
 
@@ -79,8 +79,8 @@ public final class DesignOptions {
         return names.isEmpty() ? Designs.reference().name() : names.get(0);
     }
 
-    /** The name of an option that the user has given, for an error message. Call this only if {@link #given}. */
-    public String option() {
+    /** The name of an option that the user has given, for an error message. Call this only if {@link #isGiven}. */
+    public String givenOptionName() {
         return names.isEmpty() ? "--classpath" : "--design";
     }
 
@@ -104,7 +104,7 @@ public final class DesignOptions {
      *
      * @throws BadInput if the options conflict, or the design is unknown or cannot be loaded
      */
-    public Design design() {
+    public Design loadOrReference() {
         return load(singleName());
     }
 
@@ -113,8 +113,8 @@ public final class DesignOptions {
      *
      * @throws BadInput if the options conflict, or the design is unknown or cannot be loaded
      */
-    public @Nullable Design selected() {
-        return given() ? design() : null;
+    public @Nullable Design loadIfSelected() {
+        return isGiven() ? loadOrReference() : null;
     }
 
     /**
@@ -245,7 +245,7 @@ public final class DesignOptions {
      * Sends the design's classes to the worker processes of a cluster, and returns the handle with which searches run
      * on those workers. Returns null if {@code cluster} is null, which means that the search runs locally.
      */
-    public @Nullable ClusterAndDesignName on(@Nullable SearchCluster cluster, Compare compare) {
+    public @Nullable ClusterAndDesignName shipToCluster(@Nullable SearchCluster cluster, Compare compare) {
         if (cluster == null) {
             return null;
         }

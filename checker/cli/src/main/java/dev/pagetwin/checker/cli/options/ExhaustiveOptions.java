@@ -43,7 +43,7 @@ public final class ExhaustiveOptions {
 
     /** @throws BadInput if the file of {@code --table} cannot be written */
     public void checkWritable() {
-        Output.checkFile("--table", table);
+        Output.checkWritableFile("--table", table);
     }
 
     /**

@@ -15,10 +15,10 @@ public final class Interrupt implements Stop {
     private static final List<String> SIGNALS = List.of("INT", "TERM", "HUP");
 
     /** A program that a signal ends exits with this plus the signal's number, as in a shell. */
-    private static final int BY_SIGNAL = 128;
+    private static final int SIGNAL_EXIT_CODE_BASE = 128;
 
     private final PrintWriter err;
-    private volatile boolean polled;
+    private volatile boolean commandPollsStop;
     private volatile boolean requested;
 
     /** Acknowledges signals on {@code err}. */
@@ -27,8 +27,8 @@ public final class Interrupt implements Stop {
     }
 
     /** Declares that the command polls the stop flag. */
-    public void pollsStop() {
-        polled = true;
+    public void stopGracefullyOnSignal() {
+        commandPollsStop = true;
     }
 
     @Override
@@ -46,7 +46,7 @@ public final class Interrupt implements Stop {
      * a proxy as its {@code SignalHandler}. Where the class is unavailable, a signal ends the program at once.
      */
     @SuppressWarnings({"nullness:argument", "nullness:return"}) // reflection gives and takes null where Java does
-    public void listen() {
+    public void installSignalHandlers() {
         try {
             Class<?> signalClass = Class.forName("sun.misc.Signal");
             Class<?> handlerClass = Class.forName("sun.misc.SignalHandler");
@@ -75,9 +75,9 @@ public final class Interrupt implements Stop {
 
     private synchronized void onSignal(int number) {
         if (requested) {
-            System.exit(BY_SIGNAL + number);
+            System.exit(SIGNAL_EXIT_CODE_BASE + number);
         }
-        if (!polled) {
+        if (!commandPollsStop) {
             announce("interrupted");
             System.exit(ExitCode.INCONCLUSIVE);
         }

@@ -73,7 +73,7 @@ public final class Pagetwin implements Callable<Integer> {
     }
 
     /** The error messages for files that could not be written. Callers may add to the list; it is printed at exit. */
-    public List<String> unwritten() {
+    public List<String> writeErrors() {
         return writeErrors;
     }
 

@@ -88,11 +88,11 @@ public final class Reports {
             @Nullable Integer threads,
             @Nullable Path out,
             Function<RunContext, RunResult> work) {
-        command.pollsStop();
+        command.stopGracefullyOnSignal();
         checkWritable(out);
         String name = command.name();
         Baseline knownFailures = baseline == null ? Baseline.NONE : command.readBaseline(baseline);
-        boolean isNewBaseline = knownFailures.recording();
+        boolean isNewBaseline = knownFailures.isBeingRecorded();
         if (bisect && isNewBaseline) {
             throw new BadInput("--baseline " + baseline + ": no such file; record it before --bisect");
         }
@@ -112,9 +112,9 @@ public final class Reports {
                     progress,
                     command.stop(),
                     knownFailures,
-                    command.root().unwritten()::add);
+                    command.root().writeErrors()::add);
             RunResult rawResult = runCatchingReferenceBugs(work, context);
-            result = knownFailures.apply(rawResult);
+            result = knownFailures.markKnownFailures(rawResult);
             // A Ctrl-C after an early verdict does not count as an interruption, since that verdict still stands.
             wasInterrupted = context.stop().shouldStop() && !progress.hasPrintedVerdict();
         } catch (BadInput | Unsupported e) {
@@ -141,7 +141,7 @@ public final class Reports {
         int code = report.result().verdict().exitCode();
         // git bisect treats any ordinary nonzero code as a bad commit. So if there is no verdict, or a file could not
         // be written, tell git to skip the commit.
-        boolean hasWriteErrors = !command.root().unwritten().isEmpty();
+        boolean hasWriteErrors = !command.root().writeErrors().isEmpty();
         boolean untested = code == ExitCode.INCONCLUSIVE || hasWriteErrors;
         return bisect && untested ? ExitCode.BISECT_SKIP : code;
     }
@@ -166,13 +166,13 @@ public final class Reports {
         if (html != null) {
             Output.checkWritable(html);
         }
-        Output.checkFile("--junit-xml", junit);
-        Output.checkFile("--ktap", ktap);
-        Output.checkFile("--sarif", sarif);
+        Output.checkWritableFile("--junit-xml", junit);
+        Output.checkWritableFile("--ktap", ktap);
+        Output.checkWritableFile("--sarif", sarif);
         Path file = baseline;
         // An existing baseline is only read, so it need not be writable.
         if (file != null && !Files.isRegularFile(file)) {
-            Output.checkFile("--baseline", file);
+            Output.checkWritableFile("--baseline", file);
         }
     }
 
@@ -180,8 +180,8 @@ public final class Reports {
     private void writeReports(RunReport report, RunContext context) {
         String suite = "pagetwin " + report.command();
         List<TestResult> tests = report.result().tests();
-        writeIfRequested(junit, () -> JunitXml.of(suite, tests), context);
-        writeIfRequested(ktap, () -> Ktap.of(tests), context);
+        writeIfRequested(junit, () -> JunitXml.render(suite, tests), context);
+        writeIfRequested(ktap, () -> Ktap.render(tests), context);
         writeIfRequested(sarif, () -> Json.text(Sarif.of(suite, tests)) + "\n", context);
         if (html != null) {
             report.writeHtml(html, context);
@@ -198,7 +198,7 @@ public final class Reports {
     /** Writes this run's failures to the file of {@code --baseline}, if that file did not exist before. */
     private void recordBaseline(Command command, RunResult result, RunContext context) {
         Path file = baseline;
-        boolean isNewBaseline = context.baseline().recording();
+        boolean isNewBaseline = context.baseline().isBeingRecorded();
         if (file == null || !isNewBaseline) {
             return;
         }
@@ -216,17 +216,17 @@ public final class Reports {
         }
         // root() is the top-level command, which has --quiet.
         if (command.listsEveryTest()) {
-            command.print(report.listing(command.paint(), command.root().quiet()));
+            command.print(report.listing(command.colours(), command.root().quiet()));
         } else if (!command.root().quiet()) {
-            command.print(report.summary(command.paint()));
+            command.print(report.summary(command.colours()));
         }
         Verdict verdict = report.result().verdict();
         String lastLine = Output.oneLine(report.result().lastLine());
         // A long last line is wrapped, unless the run has a separate report of all its tests.
         if (report.result().hasCompleteReport()) {
-            command.out().println(command.paint().verdict(verdict, lastLine));
+            command.out().println(command.colours().verdict(verdict, lastLine));
         } else {
-            command.conclude(verdict, lastLine);
+            command.printVerdictLine(verdict, lastLine);
         }
     }
 }

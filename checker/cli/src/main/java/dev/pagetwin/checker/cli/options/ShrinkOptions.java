@@ -47,9 +47,9 @@ public final class ShrinkOptions {
      * @throws BadInput if an option does not apply, or standard input has no {@code --out}
      */
     public Path input(Command command) {
-        command.reject("with shrink", "--baseline", "--bisect");
+        command.rejectOptions("with shrink", "--baseline", "--bisect");
         if (!exhaustive) {
-            command.reject("without --exhaustive", "--threads");
+            command.rejectOptions("without --exhaustive", "--threads");
         }
         if (out == null && file.toString().equals("-")) {
             throw new BadInput("shrink: --out is required when the input is stdin");

@@ -14,7 +14,7 @@ public final class Terminal {
     }
 
     /** Whether to use colours; honours NO_COLOR. */
-    public static boolean colours() {
+    public static boolean usesColours() {
         String noColor = System.getenv("NO_COLOR");
         return PRESENT && (noColor == null || noColor.isEmpty()) && !"dumb".equals(System.getenv("TERM"));
     }

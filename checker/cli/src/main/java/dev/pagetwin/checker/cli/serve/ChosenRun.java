@@ -29,19 +29,19 @@ import java.util.List;
  * which is the implementation under test.
  *
  * <p>A step is one operation of the specification. A move ({@link Moves.Move}) is a sequence of steps, such as a whole
- * system call. {@link #replay}, {@link #choose} and {@link #take} extend this run. The methods that return a
+ * system call. {@link #takeStepFromUrl}, {@link #takeTypedLine} and {@link #take} extend this run. The methods that return a
  * {@code ChosenRun} leave it as it is and build a copy, which lets {@link NearestFailure} branch from it.
  */
 final class ChosenRun {
     /** What the command line has opened: the design and the size of the machine. */
-    private final Opening opening;
+    private final ServedModel servedModel;
 
     /** The steps so far, and the state of the specification and the design after them. */
     private final LiveRun run;
 
     /** Starts a run without steps. {@code compare} says how closely the design must match the specification. */
-    ChosenRun(Opening opening, Compare compare) {
-        this.opening = opening;
+    ChosenRun(ServedModel opening, Compare compare) {
+        this.servedModel = opening;
         this.run = opening.boot(compare);
     }
 
@@ -51,7 +51,7 @@ final class ChosenRun {
      *
      * @throws BadInput if the text is not a step, or lacks an argument
      */
-    void replay(String text) {
+    void takeStepFromUrl(String text) {
         Op op = parseStep(text);
         // The parser fills in omitted arguments. A URL must have them all, so the step must print exactly as it was
         // written.
@@ -71,32 +71,32 @@ final class ChosenRun {
      *     be empty
      * @throws BadInput if the line is malformed or not possible
      */
-    void choose(String line, String page) {
+    void takeTypedLine(String line, String page) {
         requireNoFailure();
-        Surroundings near = PageSelector.select(this, page);
+        SelectedPage near = PageSelector.select(this, page);
         if (line.equals(Finish.WORD)) {
-            finish();
+            finishCallsInProgress();
             return;
         }
         // Null if the line is not a move.
-        Moves.Move move = opening.moves().parse(line, near);
+        Moves.Move move = servedModel.moves().parse(line, near);
         if (move != null) {
-            move.makeIn(run);
+            move.runOn(run);
             requireWithinLimit();
             return;
         }
-        chooseStep(line, near);
+        takeTypedStep(line, near);
     }
 
     /** Takes a typed step, or explains why it is not possible. */
-    private void chooseStep(String line, Surroundings near) {
+    private void takeTypedStep(String line, SelectedPage near) {
         // Drop the step number, if there is one.
         String step = line.replaceFirst("^\\d+ ", "");
         List<String> arguments = Ops.kindOf(parseStep(step)).args().stream()
                 .map(OpKind.Arg::name)
                 .toList();
         // If the user has omitted the process or the address, take it from the selected page.
-        Op op = parseStep(near.complete(step, arguments, /* defaultable= */ "mm", "va"));
+        Op op = parseStep(near.appendDefaultArguments(step, arguments, /* defaultable= */ "mm", "va"));
         // The guard is the step's precondition. It returns null if the step is possible.
         Rejection reason = op.guard(run.machine());
         if (reason != null) {
@@ -112,7 +112,7 @@ final class ChosenRun {
     }
 
     /** Takes the remaining steps of all kernel calls that earlier steps have begun. */
-    private void finish() {
+    private void finishCallsInProgress() {
         if (Finishing.unfinished(run.machine()).isEmpty()) {
             throw new BadInput(Finish.WORD + " is not possible: nothing is in progress");
         }
@@ -145,8 +145,8 @@ final class ChosenRun {
 
     /** Throws if this number of further steps would make the run too long for the web page. */
     private void requireRoomFor(int steps) {
-        if (run.ops().size() + steps > opening.mostSteps()) {
-            throw errorAtNextStep("the run is too long; the most steps are " + opening.mostSteps());
+        if (run.ops().size() + steps > servedModel.maxSteps()) {
+            throw errorAtNextStep("the run is too long; the most steps are " + servedModel.maxSteps());
         }
     }
 
@@ -154,19 +154,19 @@ final class ChosenRun {
      * Returns a copy with further steps that read every page back and free everything. Many lost tags and leaks show
      * only then.
      */
-    ChosenRun ended() {
+    ChosenRun withCleanup() {
         ChosenRun copy = copy();
         Cleanup.end(copy.run);
         return copy;
     }
 
     private ChosenRun copy() {
-        return upTo(run.ops().size());
+        return withFirstSteps(run.ops().size());
     }
 
     /** A copy with the first steps of this run. */
-    ChosenRun upTo(int steps) {
-        ChosenRun copy = new ChosenRun(opening, compare());
+    ChosenRun withFirstSteps(int steps) {
+        ChosenRun copy = new ChosenRun(servedModel, compare());
         run.ops().subList(0, steps).forEach(copy.run::take);
         return copy;
     }
@@ -188,10 +188,10 @@ final class ChosenRun {
     }
 
     /** A copy with one more move. */
-    ChosenRun then(Moves.Move move) {
+    ChosenRun withMove(Moves.Move move) {
         ChosenRun copy = copy();
         try {
-            move.makeIn(copy.run);
+            move.runOn(copy.run);
         } catch (BadInput stuck) {
             // The move cannot be completed. The design may have made a legal choice that the move did not expect. Keep
             // the steps taken so far, since they may still show a failure.
@@ -201,7 +201,7 @@ final class ChosenRun {
 
     /** Whether the run is short enough for the web page, which holds the state after every step. */
     boolean fitsOnPage() {
-        return run.ops().size() <= opening.mostSteps();
+        return run.ops().size() <= servedModel.maxSteps();
     }
 
     /** Where the design first departed from the specification. Call only if the run {@link #hasFailed}. */
@@ -219,8 +219,8 @@ final class ChosenRun {
         return new BadInput("step " + (run.ops().size() + 1) + ": " + problem);
     }
 
-    Opening opening() {
-        return opening;
+    ServedModel servedModel() {
+        return servedModel;
     }
 
     /** How closely the design must match the specification. */
@@ -242,7 +242,7 @@ final class ChosenRun {
     }
 
     /** The steps in the form in which a counterexample file lists them. {@link #ops} gives the bare operations. */
-    List<Counterexample.Step> steps() {
+    List<Counterexample.Step> counterexampleSteps() {
         return Counterexample.stepsOf(run.recorded());
     }
 
@@ -251,11 +251,11 @@ final class ChosenRun {
      * design does not repeat its behaviour.
      */
     RecordedRun recording() {
-        RecordedRun recording = RecordedRun.of(opening.bounds(), opening.design(), compare(), ops());
+        RecordedRun recording = RecordedRun.of(servedModel.bounds(), servedModel.design(), compare(), ops());
         boolean failedAgain = recording.divergence() != null;
         boolean endedAtSameStep = recording.lastStep() == run.ops().size();
         if (!endedAtSameStep || failedAgain != hasFailed()) {
-            throw opening.design().exceptionForUnrepeatedFailure();
+            throw servedModel.design().exceptionForUnrepeatedFailure();
         }
         return recording;
     }
@@ -263,8 +263,8 @@ final class ChosenRun {
     /** The failure, with all steps. Call only if the run {@link #hasFailed}. */
     Counterexample counterexample() {
         // byHand builds the counterexample from the user's steps as they are, without searching or shrinking.
-        Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(opening.design(), compare(), opening.bug(), opening.bounds(), run.recorded());
-        return cex.withDescription(cex.description(), opening.why());
+        Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(servedModel.design(), compare(), servedModel.bug(), servedModel.bounds(), run.recorded());
+        return cex.withDescription(cex.description(), servedModel.seededBugExplanation());
     }
 
     /**
@@ -276,7 +276,7 @@ final class ChosenRun {
             throw new BadInput("there is nothing to download; take a step first");
         }
         // A transcript writes down the steps of a run while they are taken, so take all steps again on a new run.
-        LiveRun again = opening.boot(compare());
+        LiveRun again = servedModel.boot(compare());
         Transcript transcript = Transcript.following(again);
         run.ops().forEach(again::take);
         return transcript.close();

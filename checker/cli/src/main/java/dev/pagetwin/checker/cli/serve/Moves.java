@@ -39,7 +39,7 @@ public interface Moves {
          *
          * @throws BadInput if the move cannot get to its end; the run keeps the steps so far
          */
-        void makeIn(LiveRun run);
+        void runOn(LiveRun run);
     }
 
     /** The noun for one move, such as "call". */
@@ -51,11 +51,11 @@ public interface Moves {
      * @throws BadInput if the line names a move, but is malformed
      */
     @Nullable
-    Move parse(String line, Surroundings near);
+    Move parse(String line, SelectedPage near);
 
     /** The moves that the page offers for a process, possible or not. The most usual of each name comes first. */
-    List<Move> offered(MmId mm, Surroundings near);
+    List<Move> movesToOffer(MmId mm, SelectedPage near);
 
     /** The moves that the search tries in the state of {@code near}, possible or not. */
-    List<Move> searched(Surroundings near);
+    List<Move> movesToSearch(SelectedPage near);
 }

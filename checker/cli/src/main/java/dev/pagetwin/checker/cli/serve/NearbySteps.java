@@ -39,10 +39,10 @@ final class NearbySteps {
     /** The most folios, and the most slots, that count as near although no near address leads to them. */
     private static final int MAX_EXTRA_VALUES = 4;
 
-    private final Surroundings page;
+    private final SelectedPage page;
     private final Machine machine;
 
-    NearbySteps(Surroundings page) {
+    NearbySteps(SelectedPage page) {
         this.page = page;
         this.machine = page.machine();
     }
@@ -67,12 +67,12 @@ final class NearbySteps {
     }
 
     /**
-     * The values to try for an argument, the most usual first. These are the {@link #preferred} values that are legal
+     * The values to try for an argument, the most usual first. These are the {@link #preferredValues} values that are legal
      * on this machine, and null if the argument is optional.
      */
     private List<@Nullable Object> valuesOf(OpKind.Arg arg) {
         List<@Nullable Object> legalValues = arg.domain(machine.bounds());
-        List<? extends Object> preferred = preferred(arg);
+        List<? extends Object> preferred = preferredValues(arg);
         if (preferred.isEmpty()) {
             return legalValues;
         }
@@ -89,9 +89,9 @@ final class NearbySteps {
     }
 
     /** The few values that are worth trying for an argument. An empty list means that all its values are tried. */
-    private List<? extends Object> preferred(OpKind.Arg arg) {
+    private List<? extends Object> preferredValues(OpKind.Arg arg) {
         if (arg.type() == Va.class) {
-            return page.addresses();
+            return page.nearbyAddresses();
         }
         if (arg.type() == Pfn.class) {
             return frames();
@@ -123,7 +123,7 @@ final class NearbySteps {
     private List<PagePlace> places() {
         List<PagePlace> places = new ArrayList<>(List.of(PagePlace.of(machine, page.mm(), page.va())));
         for (MmId owner : machine.mms().keys()) {
-            page.addresses().forEach(address -> places.add(PagePlace.of(machine, owner, address)));
+            page.nearbyAddresses().forEach(address -> places.add(PagePlace.of(machine, owner, address)));
         }
         return places;
     }

@@ -26,18 +26,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Go on with sequences of three and more, until the budget is spent.
  * </ol>
  *
- * <p>Each run is also tried with the cleanup appended ({@link ChosenRun#ended}), which reads every page back and so
+ * <p>Each run is also tried with the cleanup appended ({@link ChosenRun#withCleanup}), which reads every page back and so
  * exposes hidden damage. A run is extended only if it reaches a new state of the specification.
  *
- * @param failed the run up to the failure, or null if there was none
+ * @param failingRun the run up to the failure, or null if there was none
  * @param message what was found, or how far the search has looked
  */
-record NearestFailure(@Nullable ChosenRun failed, String message) {
+record NearestFailure(@Nullable ChosenRun failingRun, String message) {
     /**
      * The budget of a search. Each run that is tried costs the size of the machine: its number of PTEs, page frames and
      * swap slots (its entries).
      */
-    static final long MOST_ENTRIES = 100_000;
+    static final long DEFAULT_BUDGET = 100_000;
 
     /**
      * Searches until a failure, a limit or the stop.
@@ -45,15 +45,15 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
      * @throws BadInput if the run has failed already
      */
     static NearestFailure search(
-            ChosenRun run, Surroundings near, long mostEntries, Consumer<String> progress, Stop stop) {
+            ChosenRun run, SelectedPage near, long mostEntries, Consumer<String> progress, Stop stop) {
         run.requireNoFailure();
-        Moves moves = run.opening().moves();
-        long maxRuns = mostEntries / ModelSize.stateEntries(run.opening().bounds());
+        Moves moves = run.servedModel().moves();
+        long maxRuns = mostEntries / ModelSize.stateEntries(run.servedModel().bounds());
         Search search = new Search(moves, near, maxRuns, progress, stop);
-        ChosenRun failed = search.from(run);
+        ChosenRun failed = search.findShortestFailure(run);
         if (failed == null) {
-            String addresses = near.addresses().stream().map(Va::symbol).collect(Collectors.joining(", "));
-            String message = search.howFar() + ", with the " + moves.noun() + "s at " + addresses
+            String addresses = near.nearbyAddresses().stream().map(Va::symbol).collect(Collectors.joining(", "));
+            String message = search.describeProgress() + ", with the " + moves.noun() + "s at " + addresses
                     + ". Of the runs that leave the specification in one state, only the first went on.";
             return new NearestFailure(/* failed= */ null, message);
         }
@@ -69,22 +69,22 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
         private static final int RACE_DEPTH = 2;
 
         private final Moves moves;
-        private final Surroundings near;
+        private final SelectedPage selectedPage;
         private final long maxRuns;
         private final Consumer<String> progress;
         private final Stop stop;
         private final Set<Machine> seenStates = new HashSet<>();
         /** The shortest failing run so far. */
-        private @Nullable ChosenRun failed;
+        private @Nullable ChosenRun shortestFailure;
 
-        private long runs;
+        private long runsTried;
 
         /** Describes the stages that are complete, as the end of the sentence "No failure ...". */
         private String searchedSoFar = "in the first runs";
 
-        Search(Moves moves, Surroundings near, long maxRuns, Consumer<String> progress, Stop stop) {
+        Search(Moves moves, SelectedPage near, long maxRuns, Consumer<String> progress, Stop stop) {
             this.moves = moves;
-            this.near = near;
+            this.selectedPage = near;
             this.maxRuns = maxRuns;
             this.progress = progress;
             this.stop = stop;
@@ -95,7 +95,7 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
          * failure.
          */
         @Nullable
-        ChosenRun from(ChosenRun start) {
+        ChosenRun findShortestFailure(ChosenRun start) {
             // The frontier holds the runs that are still to be extended by one move.
             // Start both from the user's run, and from that run with its unfinished calls completed.
             List<ChosenRun> frontier = new ArrayList<>();
@@ -123,7 +123,7 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
                 }
                 frontier = nextFrontier;
             }
-            return failed;
+            return shortestFailure;
         }
 
         /**
@@ -138,9 +138,9 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             // list of steps. The set starts with the empty list, so that impossible moves are skipped.
             Set<List<Op>> tried = new HashSet<>(Set.of(List.of()));
             // A failure does not end this loop, since a later move may fail in fewer steps.
-            for (Moves.Move move : moves.searched(near.in(before.machine()))) {
+            for (Moves.Move move : moves.movesToSearch(selectedPage.inState(before.machine()))) {
                 if (!isOutOfBudget() && tried.add(before.stepsOf(move))) {
-                    visit(before.then(move), frontier);
+                    visit(before.withMove(move), frontier);
                 }
             }
             return frontier.subList(firstNew, frontier.size());
@@ -148,7 +148,7 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
 
         /** Checks a run, without and with the cleanup, and adds it to {@code frontier} if its state is new. */
         private void visit(ChosenRun run, List<ChosenRun> frontier) {
-            runs++;
+            runsTried++;
             if (!run.fitsOnPage()) {
                 return;
             }
@@ -156,17 +156,17 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
                 keepIfShortestFailure(run);
                 return;
             }
-            keepIfShortestFailure(run.ended());
+            keepIfShortestFailure(run.withCleanup());
             if (seenStates.add(run.machine())) {
                 frontier.add(run);
             }
         }
 
         private void keepIfShortestFailure(ChosenRun run) {
-            ChosenRun shortest = failed;
+            ChosenRun shortest = shortestFailure;
             if (run.hasFailed()
                     && (shortest == null || run.ops().size() < shortest.ops().size())) {
-                failed = run;
+                shortestFailure = run;
             }
         }
 
@@ -175,29 +175,29 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             List<Op> ops = after.ops();
             List<ChosenRun> prefixes = new ArrayList<>();
             for (int steps = before.ops().size() + 1; steps < ops.size(); steps++) {
-                prefixes.add(after.upTo(steps));
+                prefixes.add(after.withFirstSteps(steps));
             }
             return prefixes;
         }
 
         private boolean isOver() {
-            return failed != null || isOutOfBudget();
+            return shortestFailure != null || isOutOfBudget();
         }
 
         private boolean isOutOfBudget() {
-            return runs >= maxRuns || stop.shouldStop();
+            return runsTried >= maxRuns || stop.shouldStop();
         }
 
         /** Records and reports that a stage has been searched in full, unless the search ended during it. */
         private void reportSearched(String tried) {
             if (!isOver()) {
                 searchedSoFar = tried;
-                progress.accept("Searching. " + howFar() + ".");
+                progress.accept("Searching. " + describeProgress() + ".");
             }
         }
 
-        String howFar() {
-            return "No failure " + searchedSoFar + ": " + Phrases.count(runs, "run");
+        String describeProgress() {
+            return "No failure " + searchedSoFar + ": " + Phrases.count(runsTried, "run");
         }
     }
 }

@@ -77,18 +77,18 @@ final class NextSteps {
 
     private NextSteps() {}
 
-    static NextSteps of(ChosenRun run, Surroundings near) {
-        Moves moves = run.opening().moves();
+    static NextSteps buildMenu(ChosenRun run, SelectedPage near) {
+        Moves moves = run.servedModel().moves();
         NextSteps next = new NextSteps();
         Machine machine = near.machine();
         List<MmId> processes = new ArrayList<>(machine.mms().keys());
         // The process of the selected page comes first, since false sorts before true.
         processes.sort(Comparator.comparing(mm -> !mm.equals(near.mm())));
         // Create these groups now, so that they come first in the menu.
-        Stream.of(RECLAIM, SWAP, MIGRATION).forEach(next::group);
+        Stream.of(RECLAIM, SWAP, MIGRATION).forEach(next::groupOf);
         for (MmId mm : processes) {
-            next.group(process(mm));
-            next.addMoves(moves.offered(mm, near), mm, machine);
+            next.groupOf(processActor(mm));
+            next.addMoves(moves.movesToOffer(mm, near), mm, machine);
         }
         for (Op op : new NearbySteps(near).list()) {
             // A move and a step may have the same name. The line for the step then starts with the step number.
@@ -108,8 +108,8 @@ final class NextSteps {
                         .map(op -> Ops.kindOf(op).name())
                         .distinct()
                         .toList();
-                add(
-                        group(process(mm)).calls(),
+                addOffer(
+                        groupOf(processActor(mm)).calls(),
                         name,
                         move.line(),
                         /* function= */ "",
@@ -124,8 +124,8 @@ final class NextSteps {
         // The guard is the step's precondition. It returns null if the step is possible.
         Rejection reason = op.guard(machine);
         if (reason == null) {
-            add(
-                    group(actorOf(op)).steps(),
+            addOffer(
+                    groupOf(actorOf(op)).steps(),
                     Ops.kindOf(op).name(),
                     line,
                     Ops.kindOf(op).kernelFunction(),
@@ -135,7 +135,7 @@ final class NextSteps {
         }
     }
 
-    private static void add(List<Offer> offers, String name, String line, String function, String effect) {
+    private static void addOffer(List<Offer> offers, String name, String line, String function, String effect) {
         long earlierOffers =
                 offers.stream().filter(offer -> offer.name().equals(name)).count();
         if (earlierOffers < MAX_OFFERS_PER_NAME) {
@@ -152,16 +152,16 @@ final class NextSteps {
             }
         }
         if (kind.args().get(0).of(op) instanceof MmId mm) {
-            return process(mm);
+            return processActor(mm);
         }
         throw new IllegalStateException(kind + " has no actor");
     }
 
-    private static String process(MmId mm) {
+    private static String processActor(MmId mm) {
         return "Process " + mm;
     }
 
-    private Group group(String actor) {
+    private Group groupOf(String actor) {
         return groups.computeIfAbsent(actor, name -> new Group(name, new ArrayList<>(), new ArrayList<>()));
     }
 

@@ -28,11 +28,11 @@ final class PageSelector {
      *
      * @throws BadInput if the machine has no such page
      */
-    static Surroundings select(ChosenRun run, String name) {
+    static SelectedPage select(ChosenRun run, String name) {
         if (name.isEmpty()) {
             return run.hasFailed() ? pageOfFailure(run) : lastUsed(run);
         }
-        return Surroundings.all(run.machine()).stream()
+        return SelectedPage.allPages(run.machine()).stream()
                 .filter(page -> page.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new BadInput("page: found '" + name + "', expected one such as 'A v0'"));
@@ -41,22 +41,22 @@ final class PageSelector {
     /**
      * The page of the last step whose first arguments are a process and an address, or else the machine's first page.
      */
-    private static Surroundings lastUsed(ChosenRun run) {
-        Surroundings last = new Surroundings(run.machine(), MmId.of(0), Va.of(0));
+    private static SelectedPage lastUsed(ChosenRun run) {
+        SelectedPage last = new SelectedPage(run.machine(), MmId.of(0), Va.of(0));
         for (Op op : run.ops()) {
             List<OpKind.Arg> args = Ops.kindOf(op).args();
             // Arg.of(op) is the value that the argument has in this step.
             if (args.size() > 1
                     && args.get(0).of(op) instanceof MmId owner
                     && args.get(1).of(op) instanceof Va address) {
-                last = new Surroundings(run.machine(), owner, address);
+                last = new SelectedPage(run.machine(), owner, address);
             }
         }
         return last;
     }
 
     /** Guesses which page a failure concerns. The clues are tried from the strongest to the weakest. */
-    private static Surroundings pageOfFailure(ChosenRun run) {
+    private static SelectedPage pageOfFailure(ChosenRun run) {
         RecordedRun recording = run.recording();
         // A RecordedRun.Frame is the snapshot after one step, not a page frame.
         RecordedRun.StepSnapshot end = recording.snapshotAfter(recording.lastStep());
@@ -69,24 +69,24 @@ final class PageSelector {
                 && failure.differences().get(0).place().mentions(symbol);
         // A contpte block is a group of adjacent PTEs that share a TLB entry. The block is torn if only some of its
         // PTEs have the bit PTE_CONT.
-        Predicate<Surroundings> hasTornContpteBlock = page -> Projection.hasMixedContBits(end, page.mm(), page.va());
-        Predicate<Surroundings> addressDiffers =
+        Predicate<SelectedPage> hasTornContpteBlock = page -> Projection.hasMixedContBits(end, page.mm(), page.va());
+        Predicate<SelectedPage> addressDiffers =
                 page -> isInFirstDifference.test(page.mm().symbol()) && isInFirstDifference.test(page.va().symbol());
-        Predicate<Surroundings> frameOrSlotDiffers =
+        Predicate<SelectedPage> frameOrSlotDiffers =
                 page -> frameAndSlot(page, page.machine()).stream().anyMatch(isInFirstDifference);
-        Predicate<Surroundings> formerFrameOrSlotDiffers =
+        Predicate<SelectedPage> formerFrameOrSlotDiffers =
                 page -> frameAndSlot(page, before).stream().anyMatch(isInFirstDifference);
-        Predicate<Surroundings> movedInLastStep =
+        Predicate<SelectedPage> movedInLastStep =
                 page -> !frameAndSlot(page, page.machine()).equals(frameAndSlot(page, before));
-        List<Predicate<Surroundings>> clues = List.of(
+        List<Predicate<SelectedPage>> clues = List.of(
                 hasTornContpteBlock, addressDiffers, frameOrSlotDiffers, formerFrameOrSlotDiffers, movedInLastStep);
 
         // If several pages fit a clue, prefer the page that was last an argument of a step, so put that page first.
-        Surroundings last = lastUsed(run);
-        List<Surroundings> pages = new ArrayList<>(List.of(last));
-        pages.addAll(Surroundings.all(run.machine()));
-        for (Predicate<Surroundings> clue : clues) {
-            for (Surroundings page : pages) {
+        SelectedPage last = lastUsed(run);
+        List<SelectedPage> pages = new ArrayList<>(List.of(last));
+        pages.addAll(SelectedPage.allPages(run.machine()));
+        for (Predicate<SelectedPage> clue : clues) {
+            for (SelectedPage page : pages) {
                 if (clue.test(page)) {
                     return page;
                 }
@@ -96,7 +96,7 @@ final class PageSelector {
     }
 
     /** The names of a page's frame and swap slot in a state, with "null" for a missing frame or slot. */
-    private static List<String> frameAndSlot(Surroundings page, Machine state) {
+    private static List<String> frameAndSlot(SelectedPage page, Machine state) {
         PagePlace place = PagePlace.of(state, page.mm(), page.va());
         return List.of(String.valueOf(place.frame()), String.valueOf(place.slot()));
     }

@@ -10,7 +10,7 @@ import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
 
 /**
- * Chooses the size of the machine that {@code show --serve} models, for {@link Opening}. The machine must be small
+ * Chooses the size of the machine that {@code show --serve} models, for {@link ServedModel}. The machine must be small
  * enough to read in a browser, and still leave the user room for further steps.
  */
 final class ServedMachineSizes {

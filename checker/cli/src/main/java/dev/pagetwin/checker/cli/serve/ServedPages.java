@@ -23,43 +23,43 @@ final class ServedPages {
     private ServedPages() {}
 
     /** @param error why the run lacks some steps of its address; empty if it has all */
-    static String page(ChosenRun run, String error) {
+    static String mainPage(ChosenRun run, String error) {
         String controls = Templates.page(ServedPages.class, "controls", Map.<String, Object>of("error", error), "");
         return report(run).withControls(controls).html();
     }
 
     private static CexPage report(ChosenRun run) {
-        Design design = run.opening().design();
+        Design design = run.servedModel().design();
         if (run.hasFailed()) {
             Counterexample cex = run.counterexample();
             String replay = ReplayCommands.forCexFile(cex, design, cex.id() + Counterexamples.EXTENSION);
             return CexPage.ofFailure(cex, run.recording(), design, replay);
         }
         String title = run.ops().isEmpty()
-                ? "An empty machine for " + run.opening().designName()
+                ? "An empty machine for " + run.servedModel().designName()
                 : "No failure in " + Phrases.count(run.ops().size(), "step") + " of "
-                        + run.opening().designName();
-        return CexPage.ofPassing(title, "by-hand", run.steps(), run.recording(), design);
+                        + run.servedModel().designName();
+        return CexPage.ofPassing(title, "by-hand", run.counterexampleSteps(), run.recording(), design);
     }
 
     /** What can follow the run. */
-    static String next(ChosenRun run, Surroundings near, StepQuery query) {
+    static String nextStepsFragment(ChosenRun run, SelectedPage near, StepQuery query) {
         Map<String, Object> model = new HashMap<>();
         model.put("failed", run.hasFailed());
         model.put("page", near.name());
         model.put(
                 "pages",
-                Surroundings.all(run.machine()).stream()
+                SelectedPage.allPages(run.machine()).stream()
                         .map(page -> new PageChoice(page.name(), page.name().equals(near.name())))
                         .toList());
         model.put("unfinished", String.join(", ", Finishing.unfinished(run.machine())));
         if (!run.hasFailed()) {
-            model.put("next", NextSteps.of(run, near));
-            ChosenRun ended = run.ended();
+            model.put("next", NextSteps.buildMenu(run, near));
+            ChosenRun ended = run.withCleanup();
             model.put(
                     "failingCleanup",
                     ended.hasFailed()
-                            ? List.of(new FailingCleanup(ended.ops().size(), query.addressOf(ended)))
+                            ? List.of(new FailingCleanup(ended.ops().size(), query.urlOf(ended)))
                             : List.of());
         }
         return Templates.page(ServedPages.class, "next", model, "");

@@ -40,13 +40,13 @@ final class StepEndpoints {
      * What the command line has opened: the design (the implementation under test), the size of the machine, and any
      * first steps.
      */
-    private final Opening opening;
+    private final ServedModel servedModel;
 
     /** Allows only one {@link #search} for a failure at a time. */
     private final Semaphore searchPermit = new Semaphore(1);
 
-    StepEndpoints(Opening opening) {
-        this.opening = opening;
+    StepEndpoints(ServedModel opening) {
+        this.servedModel = opening;
     }
 
     /** Answers a request, or sends the error that prevents it as plain text. */
@@ -84,12 +84,12 @@ final class StepEndpoints {
             case "" -> sendPage(exchange, query);
             case "next" -> {
                 ChosenRun run = replay(query);
-                send(exchange, HTTP_OK, HTML, ServedPages.next(run, PageSelector.select(run, query.page()), query));
+                send(exchange, HTTP_OK, HTML, ServedPages.nextStepsFragment(run, PageSelector.select(run, query.selectedPageName()), query));
             }
             case "take" -> {
                 ChosenRun run = replay(query);
-                run.choose(query.line(), query.page());
-                exchange.getResponseHeaders().set("Location", query.addressOf(run));
+                run.takeTypedLine(query.typedLine(), query.selectedPageName());
+                exchange.getResponseHeaders().set("Location", query.urlOf(run));
                 send(exchange, HTTP_SEE_OTHER, PLAIN_TEXT, "taken");
             }
             case "search" -> search(exchange, query);
@@ -108,21 +108,21 @@ final class StepEndpoints {
 
     /** Boots a new machine, and runs the steps of the URL on it. */
     private ChosenRun replay(StepQuery query) {
-        return query.replayOn(query.boot(opening));
+        return query.replayOn(query.boot(servedModel));
     }
 
     /** Sends the main page. If the URL has an invalid step, the page shows the error and the steps before it. */
     private void sendPage(HttpExchange exchange, StepQuery query) throws IOException {
-        ChosenRun run = query.boot(opening);
+        ChosenRun run = query.boot(servedModel);
         String error = "";
         try {
             query.replayOn(run);
             // The result is not needed. The call throws if the URL selects a page of memory that does not exist.
-            PageSelector.select(run, query.page());
+            PageSelector.select(run, query.selectedPageName());
         } catch (BadInput e) {
             error = errorLine(e);
         }
-        send(exchange, HTTP_OK, HTML, ServedPages.page(run, error));
+        send(exchange, HTTP_OK, HTML, ServedPages.mainPage(run, error));
     }
 
     /**
@@ -152,7 +152,7 @@ final class StepEndpoints {
      */
     private void search(HttpExchange exchange, StepQuery query) throws IOException {
         ChosenRun run = replay(query);
-        Surroundings near = PageSelector.select(run, query.page());
+        SelectedPage near = PageSelector.select(run, query.selectedPageName());
         if (!acquireSearchPermit()) {
             send(exchange, HTTP_UNAVAILABLE, PLAIN_TEXT, "another search is running; cancel it first");
             return;
@@ -163,13 +163,13 @@ final class StepEndpoints {
             NearestFailure nearest = NearestFailure.search(
                     run,
                     near,
-                    /* budget= */ NearestFailure.MOST_ENTRIES,
+                    /* budget= */ NearestFailure.DEFAULT_BUDGET,
                     text -> lines.println("progress " + text),
                     /* stop= */ lines::checkError);
             // Null if the search has found no failure.
-            ChosenRun failingRun = nearest.failed();
+            ChosenRun failingRun = nearest.failingRun();
             if (failingRun != null) {
-                lines.println("found " + query.addressOf(failingRun));
+                lines.println("found " + query.urlOf(failingRun));
             }
             lines.println("result " + nearest.message());
         } catch (RuntimeException | LinkageError | VirtualMachineError e) {

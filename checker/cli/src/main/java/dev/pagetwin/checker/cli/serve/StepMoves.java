@@ -39,7 +39,7 @@ final class StepMoves implements Moves {
         }
 
         @Override
-        public void makeIn(LiveRun run) {
+        public void runOn(LiveRun run) {
             run.take(op);
             // First complete the reclaim or migration of each isolated folio, which Finish would just abandon.
             KernelGoals goals = new KernelGoals(run.machine().bounds(), run::allows);
@@ -74,17 +74,17 @@ final class StepMoves implements Moves {
     }
 
     @Override
-    public @Nullable Move parse(String line, Surroundings near) {
+    public @Nullable Move parse(String line, SelectedPage near) {
         return null;
     }
 
     @Override
-    public List<Move> offered(MmId mm, Surroundings near) {
+    public List<Move> movesToOffer(MmId mm, SelectedPage near) {
         return List.of();
     }
 
     @Override
-    public List<Move> searched(Surroundings near) {
+    public List<Move> movesToSearch(SelectedPage near) {
         List<Move> moves = new ArrayList<>();
         for (Op op : new NearbySteps(near).list()) {
             if (op.guard(near.machine()) == null) {

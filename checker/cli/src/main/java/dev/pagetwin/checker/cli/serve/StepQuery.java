@@ -23,9 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class StepQuery {
     /** The maximum length of the query, in characters before decoding. */
-    static final int LONGEST = 100_000;
+    static final int MAX_QUERY_LENGTH = 100_000;
 
-    private static final int LONGEST_LINE = 200;
+    private static final int MAX_LINE_LENGTH = 200;
     private static final List<String> KEYS = List.of("steps", "page", "progress", "line");
 
     private final Map<String, String> values = new HashMap<>();
@@ -38,13 +38,13 @@ final class StepQuery {
         if (raw == null || raw.isEmpty()) {
             return query;
         }
-        requireAtMost(LONGEST, raw, "the address");
+        requireAtMost(MAX_QUERY_LENGTH, raw, "the address");
         for (String pair : raw.split("&")) {
             String[] parts = pair.split("=", 2);
             String value = parts.length == 1 ? "" : URLDecoder.decode(parts[1], StandardCharsets.UTF_8);
             // put returns a previous value only if the key is repeated.
             if (!KEYS.contains(parts[0]) || query.values.put(parts[0], value) != null) {
-                throw new BadInput("the address: found '" + requireAtMost(LONGEST_LINE, parts[0], "a key")
+                throw new BadInput("the address: found '" + requireAtMost(MAX_LINE_LENGTH, parts[0], "a key")
                         + "', expected each of " + String.join(", ", KEYS) + " at most once");
             }
         }
@@ -59,7 +59,7 @@ final class StepQuery {
     }
 
     /** Starts a run that has no steps yet, in the comparison mode that the query asks for. */
-    ChosenRun boot(Opening opening) {
+    ChosenRun boot(ServedModel opening) {
         return new ChosenRun(opening, values.containsKey("progress") ? Compare.PROGRESS : opening.compare());
     }
 
@@ -70,32 +70,32 @@ final class StepQuery {
     ChosenRun replayOn(ChosenRun run) {
         String steps = values.get("steps");
         if (steps == null) {
-            run.opening().steps().forEach(run::take);
+            run.servedModel().initialSteps().forEach(run::take);
         } else if (!steps.isEmpty()) {
             for (String step : steps.split(";")) {
-                run.replay(requireAtMost(LONGEST_LINE, step, "a step"));
+                run.takeStepFromUrl(requireAtMost(MAX_LINE_LENGTH, step, "a step"));
             }
         }
         return run;
     }
 
     /** The name of the selected page of memory; empty if the user has selected none. */
-    String page() {
-        return requireAtMost(LONGEST_LINE, values.getOrDefault("page", ""), "page");
+    String selectedPageName() {
+        return requireAtMost(MAX_LINE_LENGTH, values.getOrDefault("page", ""), "page");
     }
 
     /** The call or step to take next. */
-    String line() {
-        return requireAtMost(LONGEST_LINE, values.getOrDefault("line", ""), "the step")
+    String typedLine() {
+        return requireAtMost(MAX_LINE_LENGTH, values.getOrDefault("line", ""), "the step")
                 .strip()
                 .replaceAll("\\s+", " ");
     }
 
     /** The relative URL that shows a run, with the same page of memory selected as in this query. */
-    String addressOf(ChosenRun run) {
+    String urlOf(ChosenRun run) {
         String steps = run.ops().stream().map(op -> encode(OpText.of(op))).collect(Collectors.joining(";"));
-        return "./?steps=" + steps + (page().isEmpty() ? "" : "&page=" + encode(page()))
-                + (run.compare() == run.opening().compare() ? "" : "&progress");
+        return "./?steps=" + steps + (selectedPageName().isEmpty() ? "" : "&page=" + encode(selectedPageName()))
+                + (run.compare() == run.servedModel().compare() ? "" : "&progress");
     }
 
     private static String encode(String text) {

@@ -48,7 +48,7 @@ public final class StepServer implements AutoCloseable {
 
     private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
 
-    private StepServer(Opening opening, HttpServer server) {
+    private StepServer(ServedModel opening, HttpServer server) {
         byte[] token = new byte[TOKEN_BYTES];
         new SecureRandom().nextBytes(token);
         this.endpoints = new StepEndpoints(opening);
@@ -61,7 +61,7 @@ public final class StepServer implements AutoCloseable {
      *
      * @throws BadInput if no port can be opened
      */
-    public static StepServer start(Opening opening) {
+    public static StepServer start(ServedModel opening) {
         // Without nodelay, each response waits 40 ms for a TCP ACK.
         // Without maxReqTime, a client that never completes its request holds a thread for ever.
         System.setProperty("sun.net.httpserver.nodelay", "true");

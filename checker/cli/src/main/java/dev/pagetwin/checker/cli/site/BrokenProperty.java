@@ -29,27 +29,27 @@ record BrokenProperty(String name, String sentence, Counterexample cex) {
 
     /** All properties of the model, under a heading for each kind. */
     static Map<String, List<BrokenProperty>> byKind() {
-        Map<String, Counterexample> files = ofSeededBugs();
+        Map<String, Counterexample> files = counterexamplesOfSeededBugs();
         Map<String, List<BrokenProperty>> kinds = new LinkedHashMap<>();
         kinds.put(
                 "invariants of every state or step",
                 Invariants.ALL.stream()
-                        .map(invariant -> of(invariant.name(), invariant.sentence(), files))
+                        .map(invariant -> withClearestCounterexample(invariant.name(), invariant.sentence(), files))
                         .toList());
         kinds.put(
                 "monitors of the stores and flushes within a step",
                 Monitors.ALL.stream()
-                        .map(monitor -> of(monitor.name(), monitor.sentence(), files))
+                        .map(monitor -> withClearestCounterexample(monitor.name(), monitor.sentence(), files))
                         .toList());
         kinds.put(
                 "progress properties",
                 Stream.of(Liveness.values())
-                        .map(liveness -> of(liveness.property(), liveness.sentence(), files))
+                        .map(liveness -> withClearestCounterexample(liveness.property(), liveness.sentence(), files))
                         .toList());
         return kinds;
     }
 
-    private static BrokenProperty of(String name, String sentence, Map<String, Counterexample> files) {
+    private static BrokenProperty withClearestCounterexample(String name, String sentence, Map<String, Counterexample> files) {
         List<BrokenProperty> candidates = new ArrayList<>();
         for (Counterexample cex : files.values()) {
             if (cex.divergence().broken().contains(name)) {
@@ -63,7 +63,7 @@ record BrokenProperty(String name, String sentence, Counterexample cex) {
     }
 
     /** The counterexample of each seeded bug, by its path below {@code counterexamples}. */
-    static Map<String, Counterexample> ofSeededBugs() {
+    static Map<String, Counterexample> counterexamplesOfSeededBugs() {
         // Outside a checkout, use the files in the jar: a directory "counterexamples" here would be the user's own.
         Path directory =
                 System.getProperty("pagetwin.root") == null ? Counterexamples.bundled() : Counterexamples.directory();

@@ -97,9 +97,9 @@ final class DiagramPages {
         }
         return new ArrowView(
                 arrow,
-                charts.releases(arrow, ANY_OPERATION),
+                charts.releasesThatTook(arrow, ANY_OPERATION),
                 evidence,
-                charts.ranked(arrow).stream().map(this::addOperation).toList());
+                charts.tracesByImportance(arrow).stream().map(this::addOperation).toList());
     }
 
     /** Adds the pages for one operation that causes an arrow: its shortest run, and its rule. */
@@ -114,7 +114,7 @@ final class DiagramPages {
                 arrow.diagram());
         List<String> steps =
                 trace.steps().stream().map(op -> Ops.kindOf(op).name()).toList();
-        return new OperationView(rulePages.addRuleOnce(trace.operation()), trace, page, steps, charts.releases(arrow, name));
+        return new OperationView(rulePages.addRuleOnce(trace.operation()), trace, page, steps, charts.releasesThatTook(arrow, name));
     }
 
     /** Adds the page of a run. Each step is annotated with the arrows that it takes in the diagram. */
@@ -136,7 +136,7 @@ final class DiagramPages {
     }
 
     /** Builds the table that says, for each diagram, how many of its arrows each Linux release was seen to take. */
-    SpecTable seenOnLinux() {
+    SpecTable seenOnLinuxTable() {
         List<String> headings = new ArrayList<>(List.of("diagram", "arrows"));
         charts.kernels().forEach(kernel -> headings.add("seen on " + kernel.release()));
         List<List<String>> rows = new ArrayList<>();
@@ -145,7 +145,7 @@ final class DiagramPages {
             List<String> row = new ArrayList<>(List.of(diagram.title(), String.valueOf(arrows.size())));
             for (SeenOnLinux kernel : charts.kernels()) {
                 long seen = arrows.stream()
-                        .filter(arrow -> charts.seenOn(arrow, ANY_OPERATION).contains(kernel))
+                        .filter(arrow -> charts.kernelsThatTook(arrow, ANY_OPERATION).contains(kernel))
                         .count();
                 // whyNotCompared() gives a reason only for a diagram that is never compared with real kernels.
                 boolean isComparedWithLinux = diagram.whyNotCompared().isEmpty();

@@ -33,16 +33,16 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
      * The real kernels that were seen to take an arrow through an operation. {@link Sighting#ANY} matches any
      * operation.
      */
-    List<SeenOnLinux> seenOn(Arrow arrow, String operation) {
+    List<SeenOnLinux> kernelsThatTook(Arrow arrow, String operation) {
         Sighting sighting = new Sighting(arrow, operation);
         return kernels.stream()
                 .filter(kernel -> kernel.programs().containsKey(sighting))
                 .toList();
     }
 
-    /** The releases of {@link #seenOn}, such as "6.12, 7.3"; empty if there are none. */
-    String releases(Arrow arrow, String operation) {
-        return seenOn(arrow, operation).stream().map(SeenOnLinux::release).collect(Collectors.joining(", "));
+    /** The releases of {@link #kernelsThatTook}, such as "6.12, 7.3"; empty if there are none. */
+    String releasesThatTook(Arrow arrow, String operation) {
+        return kernelsThatTook(arrow, operation).stream().map(SeenOnLinux::release).collect(Collectors.joining(", "));
     }
 
     /**
@@ -50,13 +50,13 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
      * Apart from that, a trace ranks higher if its operation is a basic one ({@link Preset#CORE}), then if it was seen
      * on Linux, and then if it is shorter. Note that false sorts before true.
      */
-    List<ArrowTrace> ranked(Arrow arrow) {
+    List<ArrowTrace> tracesByImportance(Arrow arrow) {
         return traces.tracesOf(arrow).stream()
                 .sorted(Comparator.comparing(ArrowTrace::isSparcAdi)
                         .thenComparing(
                                 trace -> !Preset.CORE.contains(trace.operation().path()))
                         .thenComparing(
-                                trace -> seenOn(arrow, trace.operation().name()).isEmpty())
+                                trace -> kernelsThatTook(arrow, trace.operation().name()).isEmpty())
                         .thenComparingInt(trace -> trace.steps().size()))
                 .toList();
     }
@@ -72,7 +72,7 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
         for (Arrow arrow : inDrawingOrder(traces.arrows(diagram))) {
             boolean isComparedWithLinux =
                     !kernels.isEmpty() && diagram.whyNotCompared().isEmpty();
-            boolean dotted = isComparedWithLinux && seenOn(arrow, Sighting.ANY).isEmpty();
+            boolean dotted = isComparedWithLinux && kernelsThatTook(arrow, Sighting.ANY).isEmpty();
             text.append("    " + arrow.from().id() + (dotted ? " -.->" : " -->"));
             text.append("|\"" + label(arrow) + "\"| " + arrow.to().id() + "\n");
         }
@@ -92,14 +92,14 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
 
     /** The text on an arrow: its most important operations, and "+N" for the number of others. */
     private String label(Arrow arrow) {
-        List<ArrowTrace> ranked = ranked(arrow);
+        List<ArrowTrace> ranked = tracesByImportance(arrow);
         if (arrow.diagram() == Diagram.OVERVIEW) {
             // This diagram comes before the reader knows any operation, so it names Linux's functions.
             return ranked.stream()
                     .filter(trace -> !trace.isSparcAdi())
                     .map(ArrowTrace::operation)
                     .filter(operation -> kernels.isEmpty()
-                            || !seenOn(arrow, operation.name()).isEmpty())
+                            || !kernelsThatTook(arrow, operation.name()).isEmpty())
                     .map(OpKind::kernelFunction)
                     .distinct()
                     .limit(NAMES_ON_ARROW)

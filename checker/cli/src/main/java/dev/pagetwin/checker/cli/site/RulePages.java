@@ -85,7 +85,7 @@ final class RulePages {
         if (file.isEmpty() || !sourceFiles.add(file)) {
             return;
         }
-        List<RuleSource.Span> spans = RuleSource.highlight(file, RuleSource.text(file));
+        List<RuleSource.Span> spans = RuleSource.highlight(file, RuleSource.fileText(file));
         pages.addFromTemplate("source/" + file + ".html", "source", file + ".java", Map.of("spans", spans));
         spans.forEach(span -> addSource(span.file()));
     }

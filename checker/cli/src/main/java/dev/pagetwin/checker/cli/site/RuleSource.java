@@ -62,7 +62,7 @@ record RuleSource(String file, String comment, String code) {
 
     static RuleSource of(OpKind operation) {
         String file = operation.type().getNestHost().getSimpleName();
-        String source = text(file);
+        String source = fileText(file);
         // The record ends at the first closing brace that has the same indentation as its first line.
         Matcher record = Pattern.compile(
                         "(?ms)^( *)public record " + operation.type().getSimpleName() + "\\(.*?^\\1}")
@@ -76,8 +76,8 @@ record RuleSource(String file, String comment, String code) {
     }
 
     /** The source of one of the specification's top-level classes, without its package and imports. */
-    static String text(String file) {
-        String resource = resource(file);
+    static String fileText(String file) {
+        String resource = findResource(file);
         if (resource == null) {
             throw new IllegalStateException("no chapter has " + file + ".java");
         }
@@ -90,7 +90,7 @@ record RuleSource(String file, String comment, String code) {
      * Finds a class's source among the resources. Returns null unless the class is in {@code core} or below {@code op},
      * whose packages are the specification's chapters.
      */
-    private static @Nullable String resource(String file) {
+    private static @Nullable String findResource(String file) {
         return Stream.concat(Ops.CHAPTERS.stream().map(chapter -> "op/" + chapter), Stream.of("op/shared", "core"))
                 .map(directory -> "/spec-site/" + directory + "/" + file + ".java")
                 .filter(name -> RuleSource.class.getResource(name) != null)
@@ -108,15 +108,15 @@ record RuleSource(String file, String comment, String code) {
 
     /** Highlights code from a file, and links its calls of the chapters' static methods. */
     static List<Span> highlight(String file, String code) {
-        Map<String, Integer> declaredInCode = declarations(code);
-        Map<String, Integer> declaredInFile = declarations(text(file));
+        Map<String, Integer> declaredInCode = staticMethodPositions(code);
+        Map<String, Integer> declaredInFile = staticMethodPositions(fileText(file));
         List<Span> spans = new ArrayList<>();
         int previousEnd = 0;
         for (Matcher token = TOKEN.matcher(code); token.find(); previousEnd = token.end()) {
             spans.add(Span.unlinked(code.substring(previousEnd, token.start()), NO_STYLE));
             String text = token.group();
             String type = token.group("type");
-            if (type != null && resource(type) != null) {
+            if (type != null && findResource(type) != null) {
                 // A call into another file of the specification.
                 spans.add(new Span(text, NO_STYLE, type, text.substring(type.length() + 1)));
             } else if (declaredInCode.containsValue(token.start())) {
@@ -136,7 +136,7 @@ record RuleSource(String file, String comment, String code) {
     }
 
     /** The position of each static method's name; for an overloaded method, the first position. */
-    private static Map<String, Integer> declarations(String code) {
+    private static Map<String, Integer> staticMethodPositions(String code) {
         Map<String, Integer> positions = new HashMap<>();
         for (Matcher method = DECLARATION.matcher(code); method.find(); ) {
             positions.putIfAbsent(code.substring(method.start(1), method.end(1)), method.start(1));

@@ -88,7 +88,7 @@ public final class SpecSite {
         for (Class<?> core : List.of(TaggedSwap.class, ContpteBlocks.class, DynamicTagStorage.class)) {
             rulePages.addSource(core.getSimpleName());
         }
-        templateData.put("seen", diagramPages.seenOnLinux());
+        templateData.put("seen", diagramPages.seenOnLinuxTable());
         templateData.put("kernels", charts.kernels());
         // How many states were searched for the traces, on each size of the model.
         templateData.put("searched", Phrases.count(ArrowTraces.STATES, "state"));
@@ -125,7 +125,7 @@ public final class SpecSite {
         }
         // A kernel rule links to a seeded bug of the model that breaks the rule, if there is one.
         kernelRules.forEach(rule -> linkedBugs.add(rule.modelBug()));
-        for (Counterexample cex : BrokenProperty.ofSeededBugs().values()) {
+        for (Counterexample cex : BrokenProperty.counterexamplesOfSeededBugs().values()) {
             SeededBug bug = SeededBugs.named(cex.id());
             if (bug != null && linkedBugs.contains(cex.id())) {
                 addCounterexample(cex, bug);

@@ -31,17 +31,17 @@ class ChosenRunTest {
     private static final Path EXAMPLES = Path.of(System.getProperty("pagetwin.root"), "checker", "example");
 
     private static ChosenRun open(Path file, String... lines) {
-        Opening opening = Opening.of(file, null, Compare.STATE);
+        ServedModel opening = ServedModel.openFile(file, null, Compare.STATE);
         ChosenRun run = new ChosenRun(opening, opening.compare());
-        opening.steps().forEach(run::take);
-        Stream.of(lines).forEach(line -> run.choose(line, ""));
+        opening.initialSteps().forEach(run::take);
+        Stream.of(lines).forEach(line -> run.takeTypedLine(line, ""));
         return run;
     }
 
     private static ChosenRun before(String bug, int lastSteps) {
-        Opening opening = Opening.of(Path.of(bug), null, Compare.STATE);
+        ServedModel opening = ServedModel.openFile(Path.of(bug), null, Compare.STATE);
         ChosenRun run = new ChosenRun(opening, opening.compare());
-        opening.steps().subList(0, opening.steps().size() - lastSteps).forEach(run::take);
+        opening.initialSteps().subList(0, opening.initialSteps().size() - lastSteps).forEach(run::take);
         return run;
     }
 
@@ -55,18 +55,18 @@ class ChosenRunTest {
             "mmap mte=yes", "fault", "reclaim.add-to-swap", "reclaim.unmap", "finish", "fork", "finish", "munmap mm=B"
         };
         ChosenRun run = open(null, start);
-        NextSteps next = NextSteps.of(run, PageSelector.select(run, ""));
+        NextSteps next = NextSteps.buildMenu(run, PageSelector.select(run, ""));
         assertThat(next.groups())
                 .extracting(NextSteps.Group::actor)
                 .contains("swapoff and the swap cache", "Process A", "Process B");
         for (NextSteps.Group group : next.groups()) {
             assertThat(group.calls()).isEmpty();
-            group.steps().forEach(offer -> open(null, start).choose(offer.line(), ""));
+            group.steps().forEach(offer -> open(null, start).takeTypedLine(offer.line(), ""));
         }
         assertThat(next.refusals())
                 .isNotEmpty()
                 .allSatisfy(refusal -> assertThatThrownBy(
-                                () -> open(null, start).choose(refusal.split(" is not")[0], ""))
+                                () -> open(null, start).takeTypedLine(refusal.split(" is not")[0], ""))
                         .hasMessageContaining(refusal.split(" is not possible")[1]));
     }
 
@@ -104,7 +104,7 @@ class ChosenRunTest {
 
     @Test
     void noStepFollowsAFailure() {
-        assertThatThrownBy(() -> before("unuse-forgets-restore", 0).choose("munmap", ""))
+        assertThatThrownBy(() -> before("unuse-forgets-restore", 0).takeTypedLine("munmap", ""))
                 .hasMessage("the run has failed at step 10; go back to an earlier step");
     }
 
@@ -122,11 +122,11 @@ class ChosenRunTest {
     @Tag("slow")
     void theSearchFindsTheNearestFailureOrSaysHowFarItLooked() {
         ChosenRun run = before("unuse-forgets-restore", 7);
-        assertThat(search(run, NearestFailure.MOST_ENTRIES).message())
+        assertThat(search(run, NearestFailure.DEFAULT_BUDGET).message())
                 .startsWith("Near A v0, the nearest failure from step 3 is at step ");
         assertThat(search(run, 100).message()).startsWith("No failure in the first runs: ");
-        assertThat(search(before("unuse-forgets-restore", 2), NearestFailure.MOST_ENTRIES)
-                        .failed())
+        assertThat(search(before("unuse-forgets-restore", 2), NearestFailure.DEFAULT_BUDGET)
+                        .failingRun())
                 .as("a call that is under way goes on")
                 .isNotNull();
         assertThat(search(open(null, "mmap mte=yes"), 100_000).message()).startsWith("No failure within ");
@@ -137,7 +137,7 @@ class ChosenRunTest {
     void theLivePageOfAFailureOpensOnItsPageAndSaysWhy(String bug, String page) {
         ChosenRun run = before(bug, 0);
         assertThat(PageSelector.select(run, "").name()).isEqualTo(page);
-        assertThat(ServedPages.page(run, ""))
+        assertThat(ServedPages.mainPage(run, ""))
                 .contains(">FAIL</b>", "<b>Why:</b>", "Breaks <b>")
                 .doesNotContain("matches the specification");
     }
@@ -153,17 +153,17 @@ class ChosenRunTest {
     @Test
     void aLineActsOnTheChosenPage() {
         ChosenRun run = open(null, "fork", "mmap mm=B va=1 mte=yes");
-        run.choose("fault", "B v1");
-        run.choose("stg tag=a", "B v1");
-        run.choose("munmap", "B v1");
+        run.takeTypedLine("fault", "B v1");
+        run.takeTypedLine("stg tag=a", "B v1");
+        run.takeTypedLine("munmap", "B v1");
         assertThat(run.ops()).map(OpText::of).endsWith("stg mm=B va=v1 granule=0 tag=a", "munmap mm=B va=v1 len=1");
     }
 
     @Test
     @Tag("slow")
     void theSearchTriesAnotherMapping() {
-        assertThat(search(before("tagstorage-v3-corrupts-data", 1), NearestFailure.MOST_ENTRIES)
-                        .failed())
+        assertThat(search(before("tagstorage-v3-corrupts-data", 1), NearestFailure.DEFAULT_BUDGET)
+                        .failingRun())
                 .isNotNull();
     }
 
@@ -173,8 +173,8 @@ class ChosenRunTest {
         ChosenRun run = before("restore-deferred-to-set-pte", 5);
         List<String> progress = new ArrayList<>();
         NearestFailure nearest = NearestFailure.search(
-                run, PageSelector.select(run, ""), NearestFailure.MOST_ENTRIES, progress::add, Stop.NEVER);
-        assertThat(nearest.failed()).isNotNull();
+                run, PageSelector.select(run, ""), NearestFailure.DEFAULT_BUDGET, progress::add, Stop.NEVER);
+        assertThat(nearest.failingRun()).isNotNull();
         assertThat(progress).last().asString().contains("No failure within 2 steps:");
     }
 }

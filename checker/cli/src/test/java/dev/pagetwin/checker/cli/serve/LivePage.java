@@ -14,23 +14,23 @@ public final class LivePage {
     private final ChosenRun run;
 
     /** Goes to the opening's step with this number. */
-    public LivePage(Opening opening, int steps) {
+    public LivePage(ServedModel opening, int steps) {
         run = new ChosenRun(opening, opening.compare());
-        opening.steps().subList(0, steps).forEach(run::take);
+        opening.initialSteps().subList(0, steps).forEach(run::take);
     }
 
-    public LivePage(Opening opening) {
-        this(opening, opening.steps().size());
+    public LivePage(ServedModel opening) {
+        this(opening, opening.initialSteps().size());
     }
 
     /** Whether the page of a file says that its run fails, at a step or in the cleanup. */
     public static boolean showsFailure(Path file, Design design, Compare compare) {
-        return showsFailure(Opening.of(file, design, compare));
+        return showsFailure(ServedModel.openFile(file, design, compare));
     }
 
-    public static boolean showsFailure(Opening opening) {
+    public static boolean showsFailure(ServedModel opening) {
         StepQuery query = StepQuery.parse(null);
-        return query.replayOn(query.boot(opening)).ended().hasFailed();
+        return query.replayOn(query.boot(opening)).withCleanup().hasFailed();
     }
 
     public LivePage type(String... lines) {
@@ -39,7 +39,7 @@ public final class LivePage {
     }
 
     public LivePage typeOn(String page, String line) {
-        run.choose(line, page);
+        run.takeTypedLine(line, page);
         return this;
     }
 
@@ -61,14 +61,14 @@ public final class LivePage {
     }
 
     private NextSteps next() {
-        return NextSteps.of(run, PageSelector.select(run, ""));
+        return NextSteps.buildMenu(run, PageSelector.select(run, ""));
     }
 
     /** The progress of "Search from here", and then its result. */
     public List<String> search() {
         List<String> messages = new ArrayList<>();
         NearestFailure nearest = NearestFailure.search(
-                run, PageSelector.select(run, ""), NearestFailure.MOST_ENTRIES, messages::add, Stop.NEVER);
+                run, PageSelector.select(run, ""), NearestFailure.DEFAULT_BUDGET, messages::add, Stop.NEVER);
         messages.add(nearest.message());
         return messages;
     }

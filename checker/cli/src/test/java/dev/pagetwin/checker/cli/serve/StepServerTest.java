@@ -48,7 +48,7 @@ class StepServerTest {
     @BeforeAll
     static void start() throws DesignException {
         Design design = UserDesign.load(Throwing.class.getName(), List.of());
-        server = StepServer.start(Opening.of(Path.of("unuse-forgets-restore"), design, Compare.REFINEMENT));
+        server = StepServer.start(ServedModel.openFile(Path.of("unuse-forgets-restore"), design, Compare.REFINEMENT));
         address = URI.create(server.address());
     }
 
@@ -116,7 +116,7 @@ class StepServerTest {
 
     @Test
     void sizeAndWorkAreBounded() throws IOException {
-        assertThat(get("?steps=" + "x".repeat(StepQuery.LONGEST)))
+        assertThat(get("?steps=" + "x".repeat(StepQuery.MAX_QUERY_LENGTH)))
                 .startsWith("HTTP/1.1 400")
                 .endsWith("expected at most 100000");
         assertThat(get("next?steps=" + "swapon;".repeat(1001)))

@@ -54,7 +54,7 @@ class SpecPagesTest {
         assertThat(SpecSite.isIndex(files.get(SpecSite.INDEX))).isTrue();
         assertClaimsNothingAboutLinux(files);
         assertThat(Jsoup.parse(files.get("source/Fork.html")).selectFirst("pre").wholeText())
-                .isEqualTo(RuleSource.text("Fork"));
+                .isEqualTo(RuleSource.fileText("Fork"));
     }
 
     @Test

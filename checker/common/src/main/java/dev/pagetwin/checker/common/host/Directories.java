@@ -59,9 +59,9 @@ public final class Directories {
                 delete(temporary);
             }
         } catch (IOException e) {
-            throw failed(directory, e);
+            throw cannotWrite(directory, e);
         } catch (UncheckedIOException e) {
-            throw failed(directory, new IOException(e.getCause()));
+            throw cannotWrite(directory, new IOException(e.getCause()));
         }
     }
 
@@ -81,7 +81,7 @@ public final class Directories {
      * Lists the temporary directories of {@link #replaceAtomically} in a parent directory. A killed process leaves them
      * there.
      */
-    public static List<Path> unfinished(Path parent) {
+    public static List<Path> unfinishedDirectories(Path parent) {
         String[] names = parent.toFile().list();
         if (names == null) {
             // The parent does not exist, or cannot be listed.
@@ -109,12 +109,12 @@ public final class Directories {
                 delete(temporary);
             }
         } catch (IOException e) {
-            throw failed(scratch, e);
+            throw cannotWrite(scratch, e);
         }
     }
 
     /** The exception for a path that cannot be written. */
-    public static SetupException failed(Path path, IOException e) {
+    public static SetupException cannotWrite(Path path, IOException e) {
         String reason = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
         return new SetupException(path + ": cannot be written, " + reason, e);
     }
@@ -124,7 +124,7 @@ public final class Directories {
      *
      * @throws SetupException if the file cannot be read
      */
-    public static byte[] bytes(Path file) {
+    public static byte[] readBytes(Path file) {
         try {
             return Files.readAllBytes(file);
         } catch (IOException e) {
@@ -137,8 +137,8 @@ public final class Directories {
      *
      * @throws SetupException if the file cannot be read
      */
-    public static String text(Path file) {
-        return new String(bytes(file), StandardCharsets.ISO_8859_1);
+    public static String readLatin1(Path file) {
+        return new String(readBytes(file), StandardCharsets.ISO_8859_1);
     }
 
     /**
@@ -192,7 +192,7 @@ public final class Directories {
      *
      * @throws UncheckedIOException if a directory cannot be listed
      */
-    public static List<Path> files(Path directory) {
+    public static List<Path> filesBelow(Path directory) {
         if (!Files.isDirectory(directory)) {
             return List.of();
         }
@@ -208,7 +208,7 @@ public final class Directories {
      *
      * @throws UncheckedIOException if a directory cannot be listed
      */
-    public static List<Path> directories(Path directory) {
+    public static List<Path> subdirectories(Path directory) {
         if (!Files.isDirectory(directory)) {
             return List.of();
         }
@@ -228,7 +228,7 @@ public final class Directories {
      *
      * @throws UncheckedIOException if listing a directory fails partway
      */
-    public static long size(Path directory) {
+    public static long totalBytes(Path directory) {
         AtomicLong totalBytes = new AtomicLong();
         try {
             Files.walkFileTree(directory, new SimpleFileVisitor<>() {

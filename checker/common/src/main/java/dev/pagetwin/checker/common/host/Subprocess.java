@@ -30,13 +30,13 @@ public final class Subprocess {
     }
 
     /** Sets an environment variable. */
-    public Subprocess with(String name, String value) {
+    public Subprocess withEnvironment(String name, String value) {
         environment.put(name, value);
         return this;
     }
 
     /** Sets the working directory. */
-    public Subprocess in(Path where) {
+    public Subprocess inDirectory(Path where) {
         directory = where;
         return this;
     }
@@ -52,7 +52,7 @@ public final class Subprocess {
          *
          * @throws SetupException if the command failed, with the prefix and the {@link #errorLine}
          */
-        public String orThrow(String prefix) {
+        public String outputOrThrow(String prefix) {
             if (!succeeded()) {
                 throw new SetupException(prefix + errorLine());
             }
@@ -159,7 +159,7 @@ public final class Subprocess {
     }
 
     /** Where a program is on the user's PATH, or null. */
-    public static @Nullable Path onPath(String name) {
+    public static @Nullable Path findOnPath(String name) {
         String path = getenv("PATH");
         for (String directory : (path == null ? "" : path).split(File.pathSeparator)) {
             Path file = Path.of(directory.isEmpty() ? "." : directory, name);

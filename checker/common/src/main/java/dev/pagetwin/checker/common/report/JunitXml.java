@@ -20,11 +20,11 @@ public final class JunitXml {
      *
      * @throws IllegalStateException if the JDK's XML writer rejects the document
      */
-    public static String of(String suite, List<TestResult> cases) {
+    public static String render(String suite, List<TestResult> cases) {
         StringWriter text = new StringWriter();
         try {
             XMLStreamWriter out = XMLOutputFactory.newDefaultFactory().createXMLStreamWriter(text);
-            new JunitXml(out).document(suite, cases);
+            new JunitXml(out).writeDocument(suite, cases);
             out.close();
         } catch (XMLStreamException e) {
             throw new IllegalStateException(e);
@@ -32,20 +32,20 @@ public final class JunitXml {
         return text + "\n";
     }
 
-    private void document(String suite, List<TestResult> cases) throws XMLStreamException {
+    private void writeDocument(String suite, List<TestResult> cases) throws XMLStreamException {
         out.writeStartDocument("UTF-8", "1.0");
         out.writeCharacters("\n");
         out.writeStartElement("testsuites");
         out.writeCharacters("\n");
         out.writeStartElement("testsuite");
-        attribute("name", suite);
-        attribute("tests", String.valueOf(cases.size()));
-        attribute("failures", count(cases, "failure"));
-        attribute("errors", count(cases, "error"));
-        attribute("skipped", count(cases, "skipped"));
+        writeAttribute("name", suite);
+        writeAttribute("tests", String.valueOf(cases.size()));
+        writeAttribute("failures", count(cases, "failure"));
+        writeAttribute("errors", count(cases, "error"));
+        writeAttribute("skipped", count(cases, "skipped"));
         out.writeCharacters("\n");
         for (TestResult test : cases) {
-            write(suite.replace(' ', '.'), test);
+            writeTestCase(suite.replace(' ', '.'), test);
         }
         out.writeEndElement();
         out.writeCharacters("\n");
@@ -53,12 +53,12 @@ public final class JunitXml {
         out.writeEndDocument();
     }
 
-    private void attribute(String name, String value) throws XMLStreamException {
-        out.writeAttribute(name, legal(value));
+    private void writeAttribute(String name, String value) throws XMLStreamException {
+        out.writeAttribute(name, replaceIllegalCharacters(value));
     }
 
     /** Replaces characters that XML forbids. */
-    static String legal(String text) {
+    static String replaceIllegalCharacters(String text) {
         StringBuilder legal = new StringBuilder();
         text.codePoints().forEach(c -> {
             boolean control = c < ' ' && c != '\n' && c != '\t';
@@ -71,31 +71,31 @@ public final class JunitXml {
 
     private static String count(List<TestResult> cases, String element) {
         return String.valueOf(
-                cases.stream().filter(test -> element(test).equals(element)).count());
+                cases.stream().filter(test -> resultElement(test).equals(element)).count());
     }
 
     /** The child element that marks a test case's result; empty for a pass, which has none. */
-    private static String element(TestResult test) {
+    private static String resultElement(TestResult test) {
         return switch (test.verdict()) {
             case PASS, REPRODUCED -> "";
-            case FAIL -> test.known() ? "skipped" : "failure";
+            case FAIL -> test.isKnownFailure() ? "skipped" : "failure";
             case SKIP -> "skipped";
             case INCONCLUSIVE -> "error";
         };
     }
 
-    private void write(String group, TestResult test) throws XMLStreamException {
+    private void writeTestCase(String group, TestResult test) throws XMLStreamException {
         out.writeCharacters("  ");
         out.writeStartElement("testcase");
-        attribute("classname", group);
-        attribute("name", test.name());
-        String element = element(test);
+        writeAttribute("classname", group);
+        writeAttribute("name", test.name());
+        String element = resultElement(test);
         if (!element.isEmpty()) {
             out.writeStartElement(element);
-            attribute("message", test.known() ? test.text() : test.message());
+            writeAttribute("message", test.isKnownFailure() ? test.text() : test.message());
             if (!element.equals("skipped")) {
-                attribute("type", test.verdict().name());
-                out.writeCharacters(legal(test.detail()));
+                writeAttribute("type", test.verdict().name());
+                out.writeCharacters(replaceIllegalCharacters(test.detail()));
             }
             out.writeEndElement();
         }

@@ -9,7 +9,7 @@ public final class Ktap {
     private Ktap() {}
 
     /** Renders one test line per result. */
-    public static String of(List<TestResult> cases) {
+    public static String render(List<TestResult> cases) {
         StringBuilder text = new StringBuilder("KTAP version 1\n1.." + cases.size() + "\n");
         for (int i = 0; i < cases.size(); i++) {
             TestResult test = cases.get(i);
@@ -18,7 +18,7 @@ public final class Ktap {
             text.append(ok ? "ok " : "not ok ").append(i + 1).append(' ').append(plain(test.name()));
             String directive = switch (test.verdict()) {
                 case PASS, REPRODUCED -> "";
-                case FAIL -> test.known() ? " # SKIP known failure: " : " # ";
+                case FAIL -> test.isKnownFailure() ? " # SKIP known failure: " : " # ";
                 case SKIP -> " # SKIP ";
                 case INCONCLUSIVE -> " # ERROR ";
             };

@@ -78,7 +78,7 @@ public record RunPage(
     }
 
     /** Converts sections to the variables that the shared Mustache template {@code sections} reads. */
-    public static List<Map<String, Object>> parts(List<Section> sections) {
+    public static List<Map<String, Object>> templateVariables(List<Section> sections) {
         List<Map<String, Object>> parts = new ArrayList<>();
         for (Section section : sections) {
             parts.add(sectionVariables(section, parts.size()));
@@ -103,8 +103,8 @@ public record RunPage(
         }
         model.put("notes", notes);
         model.put("found", found);
-        model.put("sections", parts(sections));
-        model.put("data", Templates.data(document));
+        model.put("sections", templateVariables(sections));
+        model.put("data", Templates.jsonForScript(document));
         return Templates.page(RunPage.class, "run", model, "");
     }
 

@@ -33,7 +33,7 @@ public record RunReport(String command, RunResult result) {
         List<String> lines = new ArrayList<>();
         result.tests().stream()
                 .filter(test -> !quiet || test.isNewFailure())
-                .forEach(test -> lines.addAll(lines(test, colours)));
+                .forEach(test -> lines.addAll(testLines(test, colours)));
         if (!quiet) {
             lines.addAll(result.summary());
         }
@@ -55,7 +55,7 @@ public record RunReport(String command, RunResult result) {
             result.tests().stream()
                     .filter(test -> test.isInconclusive() && !test.detail().isEmpty())
                     .limit(FAILURES_SHOWN)
-                    .forEach(test -> addParagraph(lines, lines(test, colours)));
+                    .forEach(test -> addParagraph(lines, testLines(test, colours)));
         }
         addParagraph(lines, result.summary());
         return List.copyOf(lines);
@@ -72,7 +72,7 @@ public record RunReport(String command, RunResult result) {
                 withoutCounterexample++;
             }
             if (hasCounterexample || withoutCounterexample <= FAILURES_SHOWN) {
-                addParagraph(lines, lines(test, colours));
+                addParagraph(lines, testLines(test, colours));
             }
         }
         int omitted = withoutCounterexample - FAILURES_SHOWN;
@@ -91,7 +91,7 @@ public record RunReport(String command, RunResult result) {
     }
 
     /** One test with its details. */
-    public static List<String> lines(TestResult test, Colours colours) {
+    public static List<String> testLines(TestResult test, Colours colours) {
         List<String> lines = new ArrayList<>();
         lines.add(Output.oneLine(test.name()) + ":");
         Wrap.words("  ", Output.oneLine(test.text())).forEach(line -> lines.add(colours.verdict(test.verdict(), line)));
@@ -109,7 +109,7 @@ public record RunReport(String command, RunResult result) {
     public Record json() {
         return new Document(
                 command,
-                Output.lower(result.verdict()),
+                Output.lowerCaseName(result.verdict()),
                 result.lastLine(),
                 result.tests().stream().map(TestJson::of).toList(),
                 result.json() == null ? result.summary() : null,
@@ -142,7 +142,7 @@ public record RunReport(String command, RunResult result) {
             boolean explained = test.verdict() != Verdict.FAIL && !test.detail().isEmpty();
             return new TestJson(
                     test.name(),
-                    Output.lower(test.verdict()),
+                    Output.lowerCaseName(test.verdict()),
                     test.message(),
                     test.outcomes(),
                     explained ? test.detail() : null,
@@ -159,7 +159,7 @@ public record RunReport(String command, RunResult result) {
             Path file = test.counterexample();
             return new FailureJson(
                     test.signature(),
-                    test.known(),
+                    test.isKnownFailure(),
                     test.detail(),
                     file == null ? null : String.valueOf(file.getFileName()));
         }
@@ -171,13 +171,13 @@ public record RunReport(String command, RunResult result) {
             Supplier<String> html = test.html();
             Path file = test.counterexample();
             if (html != null) {
-                context.tryWrite(() -> Output.write(directory.resolve(page(test)), html.get()));
+                context.tryWrite(() -> Output.write(directory.resolve(pageFileName(test)), html.get()));
             }
             if (file != null) {
                 context.tryWrite(() -> copy(file, directory));
             }
         }
-        context.tryWrite(() -> Output.write(directory.resolve(RunPage.FILE), index()));
+        context.tryWrite(() -> Output.write(directory.resolve(RunPage.FILE), indexHtml()));
     }
 
     private static void copy(Path file, Path directory) {
@@ -189,21 +189,21 @@ public record RunReport(String command, RunResult result) {
     }
 
     /** The name of the file with a test's own HTML report. */
-    public static String page(TestResult test) {
+    public static String pageFileName(TestResult test) {
         return test.name().replaceAll("[^\\w.@-]", "-") + ".html";
     }
 
     /**
      * The HTML of {@code index.html}: the run's own page if the result provides a page, or else a table of the tests.
      */
-    private String index() {
+    private String indexHtml() {
         Function<VerdictLine, String> customRenderer = result.html();
         if (customRenderer != null) {
             return customRenderer.apply(result.verdictLine());
         }
         List<List<String>> rows = result.tests().stream()
                 .map(test ->
-                        List.of(test.name(), test.text(), test.html() == null ? test.detail() : "see " + page(test)))
+                        List.of(test.name(), test.text(), test.html() == null ? test.detail() : "see " + pageFileName(test)))
                 .toList();
         List<RunPage.Section> sections = new ArrayList<>(RunPage.Section.ofOutcomes(result.tests()));
         sections.add(new RunPage.Section(

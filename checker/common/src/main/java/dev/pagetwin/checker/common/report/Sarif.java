@@ -79,7 +79,7 @@ public final class Sarif {
     /** Renders the report. Code hosts replace an earlier report of the same {@code command}. */
     public static Record of(String command, List<TestResult> tests) {
         List<TestResult> findings = tests.stream().filter(Sarif::isFinding).toList();
-        Map<String, String> rules = rules();
+        Map<String, String> rules = standardRules();
         // If a finding violates a rule that rules() does not describe, add the rule, with its id as its description.
         findings.forEach(finding -> rules.putIfAbsent(ruleId(finding), ruleId(finding)));
         List<String> ids = List.copyOf(rules.keySet());
@@ -101,11 +101,11 @@ public final class Sarif {
      * file and is not a known failure.
      */
     private static boolean isFinding(TestResult test) {
-        return test.isNewFailure() || (test.location() != null && !test.known());
+        return test.isNewFailure() || (test.location() != null && !test.isKnownFailure());
     }
 
     /** The description of each standard rule, by its id. */
-    private static Map<String, String> rules() {
+    private static Map<String, String> standardRules() {
         Map<String, String> rules = new LinkedHashMap<>();
         rules.put("Divergence", "The implementation does what the specification does.");
         rules.put("Representation", "The implementation's own representation is consistent.");

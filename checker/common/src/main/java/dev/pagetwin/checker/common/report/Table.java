@@ -63,7 +63,7 @@ public final class Table {
             for (int column = nextColumn; column < endColumn; column++) {
                 widths[column] = widestCell(column);
             }
-            narrow(widths, lineWidth);
+            narrowToFit(widths, lineWidth);
             if (nextColumn > 1) {
                 lines.add("");
             }
@@ -94,7 +94,7 @@ public final class Table {
     }
 
     /** Takes one character at a time from the widest column that can still wrap, until the table fits the line. */
-    private void narrow(int[] widths, int lineWidth) {
+    private void narrowToFit(int[] widths, int lineWidth) {
         int tableWidth = widths[0];
         for (int column = 1; column < widths.length; column++) {
             if (widths[column] > 0) {

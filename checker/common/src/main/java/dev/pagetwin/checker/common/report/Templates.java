@@ -60,7 +60,7 @@ public final class Templates {
     }
 
     /** One-line JSON, safe inside a script element. */
-    public static String data(Object value) {
+    public static String jsonForScript(Object value) {
         return GSON.toJson(Json.of(value));
     }
 

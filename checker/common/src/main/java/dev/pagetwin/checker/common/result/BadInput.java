@@ -26,7 +26,7 @@ public class BadInput extends RuntimeException {
 
     /** An unknown name, with a suggestion and the command that lists valid names. */
     public static BadInput unknown(String where, String found, String expected, List<String> names, String list) {
-        String near = Suggestion.of(found, names);
+        String near = Suggestion.closestName(found, names);
         String guess = near == null ? "" : "did you mean " + near + "? ";
         return new BadInput(
                 where + ": found '" + found + "', expected " + expected + "; " + guess + "see pagetwin " + list);

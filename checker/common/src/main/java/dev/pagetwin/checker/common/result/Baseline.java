@@ -14,9 +14,9 @@ import java.util.stream.Collectors;
  * The known failures of {@code --baseline}, which do not fail a run. The file has one signature per line, and a
  * signature is a text that identifies a failure across runs.
  *
- * @param recording whether this run creates the baseline, and so accepts every failure
+ * @param isBeingRecorded whether this run creates the baseline, and so accepts every failure
  */
-public record Baseline(Set<String> signatures, boolean recording) {
+public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
     public static final Baseline NONE = new Baseline(Set.of(), /* recording= */ false);
 
     private static final Pattern CONFLICT_MARKER = Pattern.compile("(<{7,}|={7,}|>{7,}|\\|{7,})( .*)?");
@@ -85,11 +85,11 @@ public record Baseline(Set<String> signatures, boolean recording) {
 
     /** Whether a failure with this signature counts as known. */
     public boolean accepts(String signature) {
-        return recording || signatures.contains(Output.oneLine(signature));
+        return isBeingRecorded || signatures.contains(Output.oneLine(signature));
     }
 
     /** Marks the accepted failures as known. */
-    public RunResult apply(RunResult result) {
+    public RunResult markKnownFailures(RunResult result) {
         List<TestResult> tests = result.tests().stream()
                 .map(test -> test.isNewFailure() && accepts(test.signature()) ? test.asKnown() : test)
                 .toList();

@@ -48,7 +48,7 @@ public final class Output {
      *
      * @throws BadInput if the path is a directory, device, pipe or socket, or its directory is not writable
      */
-    public static void checkFile(String option, @Nullable Path file) {
+    public static void checkWritableFile(String option, @Nullable Path file) {
         if (file != null && Files.isDirectory(file)) {
             throw new BadInput(option + " " + file + ": found a directory, expected the name of a file");
         }
@@ -101,7 +101,7 @@ public final class Output {
     }
 
     /** The name of a constant as options show it. */
-    public static String lower(Enum<?> constant) {
+    public static String lowerCaseName(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 }

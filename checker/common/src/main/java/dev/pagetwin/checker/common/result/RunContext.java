@@ -43,7 +43,7 @@ public record RunContext(
     }
 
     /** Whether a result fails the run: it is a new failure that the baseline does not accept. */
-    public boolean fails(TestResult test) {
+    public boolean failsRun(TestResult test) {
         return test.isNewFailure() && !baseline.accepts(test.signature());
     }
 

@@ -71,7 +71,7 @@ public record RunResult(
      * Counts the tests by verdict, as in "3 PASS, 1 FAIL (1 known)". For an inconclusive run, its reason comes first.
      */
     public String counts() {
-        long known = tests.stream().filter(TestResult::known).count();
+        long known = tests.stream().filter(TestResult::isKnownFailure).count();
         List<String> parts = new ArrayList<>();
         if (verdict() == Verdict.INCONCLUSIVE) {
             tests.stream().filter(TestResult::isInconclusive).findFirst().ifPresent(test -> parts.add(test.message()));

@@ -113,7 +113,7 @@ public record TestResult(
     }
 
     /** Whether this failure is expected, and so does not fail the run. */
-    public boolean known() {
+    public boolean isKnownFailure() {
         return excuse == Excuse.KNOWN;
     }
 
@@ -127,7 +127,7 @@ public record TestResult(
     }
 
     public boolean isNewFailure() {
-        return verdict == Verdict.FAIL && !known();
+        return verdict == Verdict.FAIL && !isKnownFailure();
     }
 
     public boolean isInconclusive() {
@@ -136,6 +136,6 @@ public record TestResult(
 
     /** The result word and the message. */
     public String text() {
-        return verdict + (known() ? " (known)" : "") + (message.isEmpty() ? "" : ": " + message);
+        return verdict + (isKnownFailure() ? " (known)" : "") + (message.isEmpty() ? "" : ": " + message);
     }
 }

@@ -9,7 +9,7 @@ public final class Suggestion {
     private Suggestion() {}
 
     /** The name with the smallest edit distance; if none is close, one that contains the word; else null. */
-    public static @Nullable String of(String word, List<String> names) {
+    public static @Nullable String closestName(String word, List<String> names) {
         String closest = null;
         int distanceToBeat = Math.max(2, word.length() / 2) + 1;
         for (String name : names) {

@@ -43,7 +43,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         /** The kind that a line with this first word has, or null if the line is no claim. */
         static @Nullable Kind named(String word) {
             for (Kind kind : values()) {
-                if (Output.lower(kind).equals(word)) {
+                if (Output.lowerCaseName(kind).equals(word)) {
                     return kind;
                 }
             }

@@ -93,7 +93,7 @@ public record OutcomeTable<C extends Column>(
             }
         }
         for (Exemption exemption : newExemptions()) {
-            parts.add("only the patch needs the exemption " + Output.lower(exemption) + " from the TLB rules");
+            parts.add("only the patch needs the exemption " + Output.lowerCaseName(exemption) + " from the TLB rules");
         }
         return String.join(", ", parts);
     }

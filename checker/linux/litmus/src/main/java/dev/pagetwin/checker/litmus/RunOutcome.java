@@ -65,7 +65,7 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
         List<String> names = new ArrayList<>(List.of(RESULT));
         if (call.type().isMemoryAccess()) {
             names.add(SIGNAL);
-            fieldsReadBy(call).forEach(field -> names.add(Output.lower(field)));
+            fieldsReadBy(call).forEach(field -> names.add(Output.lowerCaseName(field)));
         } else if (call.is(Arg.VIEW, "each") || call.type() == CallType.OBSERVE && !call.has(Arg.VIEW)) {
             // This is an observe of pages, and not of the process, the system or the file.
             names.addAll(PAGE_FACTS);
@@ -147,7 +147,7 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
             boolean faulted = page.fault() != Observation.Fault.NONE;
             for (Content.Field field : fieldsReadBy(call)) {
                 add(
-                        Output.lower(field),
+                        Output.lowerCaseName(field),
                         faulted ? NOTHING : Integer.toString(page.content().get(field, granule)));
             }
         }

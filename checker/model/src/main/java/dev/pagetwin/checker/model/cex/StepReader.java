@@ -159,7 +159,7 @@ public final class StepReader {
     public static OpKind parseOpKind(Word name) throws CexException {
         OpKind kind = Ops.named(name.text());
         if (kind == null) {
-            String suggestion = name.isEndOfLine() ? null : Suggestion.of(name.text(), OPERATION_NAMES);
+            String suggestion = name.isEndOfLine() ? null : Suggestion.closestName(name.text(), OPERATION_NAMES);
             throw name.unexpected("an operation"
                     + (suggestion == null ? ", such as " + OPERATION_NAMES.get(0) : ": " + suggestion + "?"));
         }

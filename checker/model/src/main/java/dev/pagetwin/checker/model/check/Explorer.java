@@ -117,7 +117,7 @@ public record Explorer(Options options) {
         Counterexample cex = file.counterexample();
         if (cex.compare() == Compare.RESULTS) {
             throw new BadInput(file.name() + ": --exhaustive compares states, and this file compares "
-                    + Output.lower(cex.compare()));
+                    + Output.lowerCaseName(cex.compare()));
         }
         if (cex.ops().stream().map(Raced::without).anyMatch(Bulk.class::isInstance)) {
             throw new BadInput(file.name() + ": has a bulk step, which --exhaustive does not search");

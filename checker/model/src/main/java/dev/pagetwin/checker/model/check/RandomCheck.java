@@ -256,7 +256,7 @@ public final class RandomCheck {
                 summary,
                 // The report's conclusion does not mention known failures. An empty conclusion makes the last line
                 // count the tests instead, including the known failures.
-                tests.stream().anyMatch(TestResult::known) ? "" : report.conclusion(),
+                tests.stream().anyMatch(TestResult::isKnownFailure) ? "" : report.conclusion(),
                 CheckJson.of(report),
                 verdictLine -> CheckPage.of(report, links, throughput).html(verdictLine));
     }

@@ -57,7 +57,7 @@ public final class ClassFiles {
         List<String> parts = new ArrayList<>();
         for (Path entry : entries) {
             if (Files.isDirectory(entry)) {
-                filesIn(entry, ".class").forEach(file -> parts.add(Digest.of(Directories.bytes(file))));
+                filesIn(entry, ".class").forEach(file -> parts.add(Digest.of(Directories.readBytes(file))));
                 continue;
             }
             try (ZipFile jar = new ZipFile(entry.toFile())) {

@@ -28,18 +28,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 class FaultHandler {
     private final PolicyTwin twin;
-    private final Frames targets;
-    private int moved;
-    private int tries;
+    private final MigrationTargets targets;
+    private int migratedPages;
+    private int maxClaimAttempts;
 
     /** @param targets chooses migration targets */
-    public FaultHandler(PolicyTwin twin, Frames targets) {
+    public FaultHandler(PolicyTwin twin, MigrationTargets targets) {
         this.twin = twin;
         this.targets = targets;
     }
 
     /** Chooses migration targets. */
-    public interface Frames {
+    public interface MigrationTargets {
         /**
          * Returns a target frame, or null if none is free.
          *
@@ -50,7 +50,7 @@ class FaultHandler {
     }
 
     /** How a fault ends. */
-    public enum End {
+    public enum FaultOutcome {
         /** The PTE has the VMA's permissions. */
         MAPPED,
         /** The page was migrated. The next access may fault again. */
@@ -65,82 +65,82 @@ class FaultHandler {
     }
 
     /** The number of pages migrated. */
-    public int moved() {
-        return moved;
+    public int migratedPages() {
+        return migratedPages;
     }
 
     /** The most attempts to claim one tag block within one fault. */
-    public int tries() {
-        return tries;
+    public int maxClaimAttempts() {
+        return maxClaimAttempts;
     }
 
     /** Runs one fault to completion. */
-    public End handle(MmId mm, Va va) {
+    public FaultOutcome handle(MmId mm, Va va) {
         Machine m = twin.machine();
         Pfn page = m.mm(mm).presentAt(va).page();
         if (m.hasStorage(page)) {
-            twin.must(new Storage.Map(mm, va));
-            return End.MAPPED;
+            twin.stepMustSucceed(new Storage.Map(mm, va));
+            return FaultOutcome.MAPPED;
         }
         boolean canBeTagged = m.pagesOf(page).stream().allMatch(m::taggable);
         if (!canBeTagged) {
             return afterFailedClaim(twin.step(new Storage.Evacuate(mm, va)), mm, va, page);
         }
-        twin.must(new Storage.Reserve(mm, va));
+        twin.stepMustSucceed(new Storage.Reserve(mm, va));
         Result last = Result.OK;
         while (twin.machine().mm(mm).call() instanceof Reserving call) {
             last = claimNextBlock(mm, call);
         }
         if (last instanceof Result.Ok) {
-            twin.must(new Storage.Map(mm, va));
-            return End.MAPPED;
+            twin.stepMustSucceed(new Storage.Map(mm, va));
+            return FaultOutcome.MAPPED;
         }
         return afterFailedClaim(last, mm, va, page);
     }
 
     /** Makes one attempt to empty and claim the block that the reservation needs next. */
     private Result claimNextBlock(MmId mm, Reserving call) {
-        tries = Math.max(tries, call.tries() + 1);
+        maxClaimAttempts = Math.max(maxClaimAttempts, call.tries() + 1);
         Storage.Why cause = injectedFailure(call);
         if (cause == Storage.Why.SIGNAL || cause == Storage.Why.NOMEM) {
             return twin.step(new Storage.Fail(mm, cause));
         }
         for (Pfn frame : twin.machine().frames(call.next())) {
             if (!twin.machine().free(frame)) {
-                leave(frame);
+                migrateOutOfFrame(frame);
             }
         }
         boolean isBlockEmpty = twin.machine().empty(call.next());
         if (isBlockEmpty) {
-            twin.must(new Storage.Claim(mm));
+            twin.stepMustSucceed(new Storage.Claim(mm));
             return Result.OK;
         }
         return twin.step(new Storage.Fail(mm, Storage.Why.BUSY));
     }
 
     /** Handles a failure to reserve tag storage for the page's current frame. */
-    private End afterFailedClaim(Result cause, MmId mm, Va va, Pfn page) {
+    private FaultOutcome afterFailedClaim(Result cause, MmId mm, Va va, Pfn page) {
         // EBUSY means that the page may get tag storage in another frame. Any other error ends the fault.
         if (!cause.equals(new Result.Failed(Errno.EBUSY))) {
-            return End.SIGNAL;
+            return FaultOutcome.SIGNAL;
         }
         return migrateFaultingPage(mm, va, page);
     }
 
     /** Migrates the isolated page to a frame that can get tag storage. */
-    protected End migrateFaultingPage(MmId mm, Va va, Pfn page) {
-        return move(page, /* tagged= */ true) ? End.MOVED : End.SIGNAL;
+    protected FaultOutcome migrateFaultingPage(MmId mm, Va va, Pfn page) {
+        return migrateIsolated(page, /* tagged= */ true) ? FaultOutcome.MOVED : FaultOutcome.SIGNAL;
     }
 
     /** Tries to isolate a page and migrate it out of its frame. Returns whether it moved. */
-    public boolean leave(Pfn page) {
-        return twin.step(new Migrate.Isolate(page)) instanceof Result.Ok && move(page, /* tagged= */ false);
+    public boolean migrateOutOfFrame(Pfn page) {
+        return twin.step(new Migrate.Isolate(page)) instanceof Result.Ok && migrateIsolated(page, /* tagged= */ false);
     }
 
     /**
      * Migrates an isolated page as {@code migrate_pages} does: unmaps, copies and remaps it. Returns whether it moved.
      */
-    private boolean move(Pfn page, boolean tagged) {
+    private boolean migrateIsolated(Pfn page, boolean tagged) {
         List<Mapping> mappings = mappingsOf(page);
         List<Mapping> unmapped = new ArrayList<>();
         for (Mapping mapping : mappings) {
@@ -150,9 +150,9 @@ class FaultHandler {
             unmapped.add(mapping);
         }
         boolean done = unmapped.size() == mappings.size() && tryCopy(page, tagged || needsTagStorage(page));
-        unmapped.forEach(mapping -> twin.must(new Migrate.Remap(mapping.mm(), mapping.va())));
-        twin.must(new Migrate.Finish(page));
-        moved += done ? 1 : 0;
+        unmapped.forEach(mapping -> twin.stepMustSucceed(new Migrate.Remap(mapping.mm(), mapping.va())));
+        twin.stepMustSucceed(new Migrate.Finish(page));
+        migratedPages += done ? 1 : 0;
         return done;
     }
 
@@ -164,7 +164,7 @@ class FaultHandler {
         if (twin.step(new Migrate.Move(page, /* busy= */ false)) instanceof Result.Ok) {
             return true;
         }
-        twin.must(new Migrate.Undo(page));
+        twin.stepMustSucceed(new Migrate.Undo(page));
         return false;
     }
 

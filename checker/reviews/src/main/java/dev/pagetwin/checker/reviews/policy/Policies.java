@@ -28,12 +28,12 @@ final class Policies {
             () -> new LastResort("migrate-type", "a separate migratetype, the last fallback for untagged allocations"),
             () -> new InCma("cma-separate", "CMA, and no tagged page in any CMA") {
                 @Override
-                public Choice choose(boolean tagged) {
-                    return tagged ? memory().firstFree(ANY_FRAME, memory().ordinary()) : super.choose(/* tagged= */ false);
+                public Choice chooseFrame(boolean tagged) {
+                    return tagged ? memory().firstFree(ANY_FRAME, memory().ordinary()) : super.chooseFrame(/* tagged= */ false);
                 }
 
                 @Override
-                protected FreeList[] taggable() {
+                protected FreeList[] listsForTaggedPages() {
                     return new FreeList[] {memory().ordinary()};
                 }
             },
@@ -41,14 +41,14 @@ final class Policies {
             () -> new PutBack("cma-put-back", "CMA; a frame that cannot be tagged goes to the end of the list"),
             () -> new InCma("first-mte", "CMA, all reserved for tags while any VMA is PROT_MTE") {
                 @Override
-                public Claim claim() {
+                public Claim claimMode() {
                     // Reserve all blocks while any VMA is PROT_MTE, instead of each block on demand.
                     return Claim.WHEN_TAGGED;
                 }
             },
             () -> new LastResort("carved-out", "no data in tag storage ever") {
                 @Override
-                public Claim claim() {
+                public Claim claimMode() {
                     // Reserve all blocks at boot.
                     return Claim.ALWAYS;
                 }
@@ -69,12 +69,12 @@ final class Policies {
         }
 
         @Override
-        protected boolean keepsSeparate() {
+        protected boolean hasSeparateStorageList() {
             return true;
         }
 
         @Override
-        public Choice choose(boolean tagged) {
+        public Choice chooseFrame(boolean tagged) {
             return tagged ? chooseTagged(ANY_FRAME) : chooseUntagged();
         }
 
@@ -87,13 +87,13 @@ final class Policies {
             FreeList[] lists = {memory.ordinary(), memory.cma()};
             Choice choice =
                     memory.firstFree(frame -> filter.fits(frame) && memory.holdsTags(memory.blockOf(frame)), lists);
-            if (choice.refused()) {
+            if (choice.isRefused()) {
                 choice = memory.firstFree(frame -> filter.fits(frame) && isEntirelyFree(memory.blockOf(frame)), lists);
             }
-            if (choice.refused()) {
-                choice = memory.firstFree(frame -> filter.fits(frame) && memory.isReady(frame), lists);
+            if (choice.isRefused()) {
+                choice = memory.firstFree(frame -> filter.fits(frame) && memory.canBeTaggedWithoutMigration(frame), lists);
             }
-            return choice.refused() ? memory.firstFree(filter, lists) : choice;
+            return choice.isRefused() ? memory.firstFree(filter, lists) : choice;
         }
 
         /** Prefers a frame whose block is already in use for untagged pages only. */
@@ -102,7 +102,7 @@ final class Policies {
             Choice partlyUsed = memory().firstFree(this::isInBlockOfUntaggedPages, lists);
             // Otherwise take any frame. Tag storage is tried first. Its available frames all belong to entirely free
             // blocks, or the search above would have found them.
-            return partlyUsed.refused() ? memory().firstFree(ANY_FRAME, lists) : partlyUsed;
+            return partlyUsed.isRefused() ? memory().firstFree(ANY_FRAME, lists) : partlyUsed;
         }
 
         private boolean isInBlockOfUntaggedPages(@PfnNo int frame) {
@@ -112,7 +112,7 @@ final class Policies {
 
         /** Whether the block's own frames and all data frames that it covers are free. */
         private boolean isEntirelyFree(@PfnNo int block) {
-            for (int i = 0; i < memory().frames(); i++) {
+            for (int i = 0; i < memory().frameCount(); i++) {
                 if (memory().blockOf(Ids.pfn(i)) == block && !memory().isFree(Ids.pfn(i))) {
                     return false;
                 }
@@ -121,9 +121,9 @@ final class Policies {
         }
 
         @Override
-        public Choice target(boolean tagged) {
-            Choice ready = tagged ? chooseTagged(memory()::isReady) : Choice.REFUSED;
-            return ready.refused() ? super.target(tagged) : ready;
+        public Choice chooseMigrationTarget(boolean tagged) {
+            Choice ready = tagged ? chooseTagged(memory()::canBeTaggedWithoutMigration) : Choice.REFUSED;
+            return ready.isRefused() ? super.chooseMigrationTarget(tagged) : ready;
         }
     }
 
@@ -134,14 +134,14 @@ final class Policies {
         }
 
         @Override
-        protected boolean keepsSeparate() {
+        protected boolean hasSeparateStorageList() {
             return true;
         }
 
         @Override
-        public Choice choose(boolean tagged) {
+        public Choice chooseFrame(boolean tagged) {
             Choice outsideStorage = memory().firstFree(ANY_FRAME, memory().ordinaryAndCma());
-            return outsideStorage.refused() && !tagged ? memory().firstFree(ANY_FRAME, memory().storage()) : outsideStorage;
+            return outsideStorage.isRefused() && !tagged ? memory().firstFree(ANY_FRAME, memory().storage()) : outsideStorage;
         }
     }
 
@@ -155,9 +155,9 @@ final class Policies {
         }
 
         @Override
-        public Choice choose(boolean tagged) {
+        public Choice chooseFrame(boolean tagged) {
             Choice zone = tagged ? Choice.REFUSED : memory().firstFree(ANY_FRAME, memory().storage());
-            return zone.refused() ? super.choose(tagged) : zone;
+            return zone.isRefused() ? super.chooseFrame(tagged) : zone;
         }
     }
 
@@ -171,14 +171,14 @@ final class Policies {
         }
 
         @Override
-        public boolean mayTagStorage() {
+        public boolean allowsTaggedPageInStorage() {
             return true;
         }
 
         @Override
-        public Choice choose(boolean tagged) {
+        public Choice chooseFrame(boolean tagged) {
             // Treat every allocation as untagged, since only those may fall back to tag storage.
-            return super.choose(/* tagged= */ false);
+            return super.chooseFrame(/* tagged= */ false);
         }
     }
 
@@ -189,12 +189,12 @@ final class Policies {
         }
 
         @Override
-        protected boolean keepsSeparate() {
+        protected boolean hasSeparateStorageList() {
             return false;
         }
 
         @Override
-        public Choice choose(boolean tagged) {
+        public Choice chooseFrame(boolean tagged) {
             return memory().firstFree(frame -> !tagged || !memory().isStorage(frame), memory().ordinaryAndCma());
         }
     }
@@ -209,8 +209,8 @@ final class Policies {
         }
 
         @Override
-        public Choice choose(boolean tagged) {
-            return tagged ? rotateToTaggableFrame() : super.choose(/* tagged= */ false);
+        public Choice chooseFrame(boolean tagged) {
+            return tagged ? rotateToTaggableFrame() : super.chooseFrame(/* tagged= */ false);
         }
 
         /** Moves frames from the head of each list to its tail, until the head is a frame that can be tagged. */

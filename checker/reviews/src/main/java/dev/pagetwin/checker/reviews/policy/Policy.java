@@ -19,14 +19,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * hooking the model kernel's page allocator. Before a page can be tagged, any data in its tag storage must be migrated
  * away. A good policy makes such migrations rare.
  *
- * <p>To use a policy, boot one model kernel with {@link #paths}, and then call {@link #choose} before each allocation.
+ * <p>To use a policy, boot one model kernel with {@link #kernelCode}, and then call {@link #chooseFrame} before each allocation.
  */
 abstract class Policy {
 
     private final String name;
     private final String description;
 
-    /** The model kernel, once it has booted with {@link #paths}. */
+    /** The model kernel, once it has booted with {@link #kernelCode}. */
     private @Nullable Core kernel;
 
     protected Policy(String name, String description) {
@@ -38,14 +38,14 @@ abstract class Policy {
      * The result of an allocation.
      *
      * @param frame the PFN, or {@link Ids#NO_PFN} on failure
-     * @param looked the number of free frames scanned
+     * @param framesScanned the number of free frames scanned
      */
-    public record Choice(@PfnNo int frame, int looked) {
+    public record Choice(@PfnNo int frame, int framesScanned) {
         /** A failed allocation that has scanned no frame. */
         static final Choice REFUSED = new Choice(Ids.NO_PFN, /* looked= */ 0);
 
         /** Whether the allocation failed. */
-        public boolean refused() {
+        public boolean isRefused() {
             return frame == Ids.NO_PFN;
         }
     }
@@ -60,7 +60,7 @@ abstract class Policy {
     }
 
     /** When blocks are reserved for tags. By default, each block is reserved when a page first needs it. */
-    public Claim claim() {
+    public Claim claimMode() {
         return Claim.ON_DEMAND;
     }
 
@@ -68,21 +68,21 @@ abstract class Policy {
      * Whether the policy lets a tagged page be allocated in a frame of tag storage. Such a frame has no storage for its
      * own tags, so the specification forbids that.
      */
-    public boolean mayTagStorage() {
+    public boolean allowsTaggedPageInStorage() {
         return false;
     }
 
     /** Whether tag storage has a free list of its own. */
-    protected abstract boolean keepsSeparate();
+    protected abstract boolean hasSeparateStorageList();
 
     /** Chooses the frame for a page, without allocating it. {@code tagged} says whether its VMA is PROT_MTE. */
-    public abstract Choice choose(boolean tagged);
+    public abstract Choice chooseFrame(boolean tagged);
 
     /**
      * The code with which the kernel must boot: the standard memory management code, except that the page allocator
      * also updates this policy's free lists. Booting with it attaches the policy to that kernel.
      */
-    public Paths paths() {
+    public Paths kernelCode() {
         return Paths.REFERENCE.with(PageAlloc.class, k -> {
             kernel = k;
             return new TrackingAllocator(k);
@@ -116,13 +116,13 @@ abstract class Policy {
 
         @Override
         public boolean allowsTaggedAlloc(@PfnNo int frame) {
-            return mayTagStorage() || super.allowsTaggedAlloc(frame);
+            return allowsTaggedPageInStorage() || super.allowsTaggedAlloc(frame);
         }
     }
 
     /**
      * The free lists and the state of tag storage. The first call builds the lists. That cannot happen in
-     * {@link #paths}, where the kernel is still being constructed.
+     * {@link #kernelCode}, where the kernel is still being constructed.
      */
     final PolicyMemory memory() {
         Core attached = kernel;
@@ -131,7 +131,7 @@ abstract class Policy {
         }
         PolicyMemory memory = allocator.memory;
         if (memory == null) {
-            memory = PolicyMemory.listFreeFrames(attached, keepsSeparate());
+            memory = PolicyMemory.listFreeFrames(attached, hasSeparateStorageList());
             allocator.memory = memory;
         }
         return memory;
@@ -141,18 +141,18 @@ abstract class Policy {
      * Chooses a migration target ({@code alloc_migration_target}). A tagged page prefers a frame that needs no
      * further migration. An untagged page prefers a frame outside tag storage.
      */
-    public Choice target(boolean tagged) {
+    public Choice chooseMigrationTarget(boolean tagged) {
         PolicyMemory memory = memory();
         if (tagged) {
-            Choice ready = memory.firstFree(memory::isReady, taggable());
-            return ready.refused() ? choose(/* tagged= */ true) : ready;
+            Choice ready = memory.firstFree(memory::canBeTaggedWithoutMigration, listsForTaggedPages());
+            return ready.isRefused() ? chooseFrame(/* tagged= */ true) : ready;
         }
         Choice outsideStorage = memory.firstFree(frame -> !memory.isStorage(frame), memory.ordinaryAndCma());
-        return outsideStorage.refused() ? memory.firstFree(ANY_FRAME, memory.storage(), memory.cma()) : outsideStorage;
+        return outsideStorage.isRefused() ? memory.firstFree(ANY_FRAME, memory.storage(), memory.cma()) : outsideStorage;
     }
 
     /** The free lists from which a tagged page may be allocated, in the order in which they are tried. */
-    protected FreeList[] taggable() {
+    protected FreeList[] listsForTaggedPages() {
         return memory().ordinaryAndCma();
     }
 }

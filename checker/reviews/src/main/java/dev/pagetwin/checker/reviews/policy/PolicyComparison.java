@@ -12,14 +12,14 @@ import java.util.function.Supplier;
  *
  * @param rows ordered by workload, then by policy
  */
-public record PolicyComparison(Size size, long seed, List<PolicyMeasurement> rows) {
+public record PolicyComparison(WorkloadSize size, long seed, List<PolicyMeasurement> rows) {
 
     /**
      * Runs all combinations in sequence, unless stopped. The listener gets each finished workload, with the results so
      * far.
      */
-    public static PolicyComparison of(
-            Size size, long seed, Progress progress, Stop stop, BiConsumer<Workload, PolicyComparison> listener) {
+    public static PolicyComparison runAll(
+            WorkloadSize size, long seed, Progress progress, Stop stop, BiConsumer<Workload, PolicyComparison> listener) {
         List<PolicyMeasurement> rows = new ArrayList<>();
         int totalRuns = runs();
         for (Workload workload : Workload.values()) {
@@ -41,7 +41,7 @@ public record PolicyComparison(Size size, long seed, List<PolicyMeasurement> row
     }
 
     /** Whether every workload was run under every policy. */
-    public boolean complete() {
+    public boolean isComplete() {
         return rows.size() == runs();
     }
 
@@ -56,7 +56,7 @@ public record PolicyComparison(Size size, long seed, List<PolicyMeasurement> row
     }
 
     /** Whether all runs passed, apart from policies known to violate the specification. */
-    public boolean holds() {
-        return rows.stream().allMatch(row -> row.holds() || row.mayTagStorage());
+    public boolean passed() {
+        return rows.stream().allMatch(row -> row.passed() || row.isExpectedToFail());
     }
 }

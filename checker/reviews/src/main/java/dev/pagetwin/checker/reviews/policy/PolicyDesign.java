@@ -22,16 +22,16 @@ record PolicyDesign(Policy policy) implements Design {
 
     @Override
     public Kernel boot(Bounds bounds) {
-        return Reference.boot(bounds, Reference.hooks(bounds.profile()), policy.paths());
+        return Reference.boot(bounds, Reference.hooks(bounds.profile()), policy.kernelCode());
     }
 
     /** When tag storage is taken back from data use. */
     public Claim claim() {
-        return Claim.valueOf(policy.claim().name());
+        return Claim.valueOf(policy.claimMode().name());
     }
 
     /** The frame of a choice, or null. */
     public static @Nullable Pfn frame(Choice choice) {
-        return choice.refused() ? null : Pfn.of(choice.frame());
+        return choice.isRefused() ? null : Pfn.of(choice.frame());
     }
 }

@@ -51,7 +51,7 @@ final class PolicyMemory {
     /** Builds the lists from the frames that are free in the kernel now. */
     static PolicyMemory listFreeFrames(Core kernel, boolean hasSeparateStorageList) {
         PolicyMemory memory = new PolicyMemory(kernel, hasSeparateStorageList);
-        for (int i = 0; i < memory.frames(); i++) {
+        for (int i = 0; i < memory.frameCount(); i++) {
             if (memory.isFree(Ids.pfn(i))) {
                 memory.addAtBoot(Ids.pfn(i));
             }
@@ -154,7 +154,7 @@ final class PolicyMemory {
     }
 
     /** Whether a page in this frame can be tagged without migration: its block holds tags already, or holds no data. */
-    boolean isReady(@PfnNo int frame) {
+    boolean canBeTaggedWithoutMigration(@PfnNo int frame) {
         if (isStorage(frame)) {
             // A frame of tag storage cannot be tagged itself.
             return false;
@@ -183,7 +183,7 @@ final class PolicyMemory {
     }
 
     /** How many frames there are. */
-    int frames() {
+    int frameCount() {
         return kernel.geometry.frames();
     }
 }

@@ -85,7 +85,7 @@ final class PolicyTwin {
      * @throws IllegalStateException if the step is rejected or fails
      * @throws DivergedException if specification and implementation disagree
      */
-    public void must(Op op) {
+    public void stepMustSucceed(Op op) {
         Result result = step(op);
         if (!(result instanceof Result.Ok)) {
             throw new IllegalStateException(op + " is " + result.text());

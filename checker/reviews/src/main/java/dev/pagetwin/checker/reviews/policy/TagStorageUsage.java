@@ -25,7 +25,7 @@ final class TagStorageUsage {
     private long samples;
     private long dataSamples;
     private long tagSamples;
-    private long keptSamples;
+    private long unavailableSamples;
 
     TagStorageUsage(Bounds bounds) {
         Machine boot = Machine.boot(bounds);
@@ -56,7 +56,7 @@ final class TagStorageUsage {
             } else if (holdsTagsByBlock.computeIfAbsent(block, key -> holdsTags(m, key))) {
                 tagSamples++;
             } else if (m.unavailableForData(frame)) {
-                keptSamples++;
+                unavailableSamples++;
             }
         }
     }
@@ -67,18 +67,18 @@ final class TagStorageUsage {
     }
 
     /** The average fraction of tag storage that held data. */
-    double data() {
+    double dataFraction() {
         return share(dataSamples);
     }
 
     /** The average fraction of tag storage that held neither tags nor data. */
-    double idle() {
+    double idleFraction() {
         return share(samples - dataSamples - tagSamples);
     }
 
     /** The average fraction of tag storage that was idle and unavailable for data. */
-    double kept() {
-        return share(keptSamples);
+    double unavailableFraction() {
+        return share(unavailableSamples);
     }
 
     private double share(long part) {

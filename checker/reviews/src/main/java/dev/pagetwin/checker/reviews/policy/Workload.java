@@ -17,8 +17,8 @@ public enum Workload {
             /* pins= */ 4,
             /* exits= */ 0) {
         @Override
-        double tagged(int program, double time) {
-            return program == 0 || program == Size.PROGRAMS - 1 ? 0.5 : 0;
+        double taggedFraction(int program, double time) {
+            return program == 0 || program == WorkloadSize.PROGRAMS - 1 ? 0.5 : 0;
         }
     },
     /** One process after another enables PROT_MTE on half of its existing pages. */
@@ -29,16 +29,16 @@ public enum Workload {
             /* pins= */ 4,
             /* exits= */ 0) {
         @Override
-        double tagged(int program, double time) {
+        double taggedFraction(int program, double time) {
             // The programs adopt MTE at equal intervals: the first after 1/8 of the run, the second after 2/8.
-            boolean hasAdopted = time * Size.PROGRAMS >= program + 1;
+            boolean hasAdopted = time * WorkloadSize.PROGRAMS >= program + 1;
             return hasAdopted ? 0.5 : 0;
         }
     },
     /** All pages are tagged, and the working sets fill all taggable memory. */
     EVERYTHING("everything tagged", /* fill= */ 1.00, /* discards= */ 20, /* pins= */ 4, /* exits= */ 0) {
         @Override
-        double tagged(int program, double time) {
+        double taggedFraction(int program, double time) {
             return 1;
         }
     },
@@ -50,7 +50,7 @@ public enum Workload {
             /* pins= */ 6,
             /* exits= */ 6) {
         @Override
-        double tagged(int program, double time) {
+        double taggedFraction(int program, double time) {
             return program % 4 == 0 ? 0.5 : 0;
         }
     };
@@ -60,16 +60,16 @@ public enum Workload {
     /** The sum of all working sets, as a multiple of the memory that can hold them. */
     private final double fill;
 
-    private final int discards;
-    private final int pins;
-    private final int exits;
+    private final int discardPercent;
+    private final int pinPercent;
+    private final int exitPercent;
 
     Workload(String description, double fill, int discards, int pins, int exits) {
         this.description = description;
         this.fill = fill;
-        this.discards = discards;
-        this.pins = pins;
-        this.exits = exits;
+        this.discardPercent = discards;
+        this.pinPercent = pins;
+        this.exitPercent = exits;
     }
 
     /** The name in options and reports. */
@@ -86,29 +86,29 @@ public enum Workload {
      * The fraction of a process's mapping that is PROT_MTE, counted from its start. {@code time} runs from 0 at the
      * start of the workload to 1 at its end.
      */
-    abstract double tagged(int program, double time);
+    abstract double taggedFraction(int program, double time);
 
     /** A process's working set in pages. */
-    public int wanted(int program, Size size) {
+    public int workingSetPages(int program, WorkloadSize size) {
         // Tagged pages cannot live in tag storage. So if all pages are tagged, only the data pages are usable.
-        int usablePages = this == EVERYTHING ? size.pages() : size.all();
+        int usablePages = this == EVERYTHING ? size.dataPages() : size.totalPages();
         int together = (int) Math.round(fill * usablePages);
         // Divide the total evenly. The first programs get one page each of the remainder.
-        return together / Size.PROGRAMS + (program < together % Size.PROGRAMS ? 1 : 0);
+        return together / WorkloadSize.PROGRAMS + (program < together % WorkloadSize.PROGRAMS ? 1 : 0);
     }
 
     /** The percentage of ticks that discard a page. */
-    public int discards() {
-        return discards;
+    public int discardPercent() {
+        return discardPercent;
     }
 
     /** The percentage of ticks that pin a page. */
-    public int pins() {
-        return pins;
+    public int pinPercent() {
+        return pinPercent;
     }
 
     /** The percentage of ticks at which a process exits. */
-    public int exits() {
-        return exits;
+    public int exitPercent() {
+        return exitPercent;
     }
 }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.reviews.policy;
 
-import dev.pagetwin.checker.reviews.policy.FaultHandler.End;
+import dev.pagetwin.checker.reviews.policy.FaultHandler.FaultOutcome;
 import dev.pagetwin.checker.reviews.policy.Policy.Choice;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -44,13 +44,13 @@ final class WorkloadPageActions {
 
     private final List<ShortPin> shortPins = new ArrayList<>();
 
-    private long askedTagged;
-    private long refusedTagged;
-    private long askedData;
-    private long refusedData;
+    private long taggedAllocations;
+    private long failedTaggedAllocations;
+    private long untaggedAllocations;
+    private long failedUntaggedAllocations;
 
     /** The most frames that the policy has looked at for one allocation. */
-    private int framesScanned;
+    private int maxFramesScanned;
 
     /** The faults on a PTE whose page had no tag storage yet. */
     private long storageFaults;
@@ -91,7 +91,7 @@ final class WorkloadPageActions {
         }
         for (int i = 0; i < MAX_FAULTS_PER_ACCESS && waitsForStorage(mm, va); i++) {
             storageFaults++;
-            if (faults.handle(mm, va) == End.SIGNAL) {
+            if (faults.handle(mm, va) == FaultOutcome.SIGNAL) {
                 killedProcesses++;
                 return WriteResult.KILLED;
             }
@@ -101,25 +101,25 @@ final class WorkloadPageActions {
         }
         if (machine().mm(mm).presentAt(va).prot() != Prot.RW) {
             // The PTE is read-only, but no other process shares the page. So a write fault makes the PTE writable.
-            twin.must(new Cow.Reuse(mm, va));
+            twin.stepMustSucceed(new Cow.Reuse(mm, va));
         }
         // STG is the instruction that stores a tag.
-        twin.must(tagged ? new Stg(mm, va, /* granule= */ 0, /* tag= */ 1) : new Store(mm, va, /* data= */ 1));
+        twin.stepMustSucceed(tagged ? new Stg(mm, va, /* granule= */ 0, /* tag= */ 1) : new Store(mm, va, /* data= */ 1));
         return WriteResult.WRITTEN;
     }
 
     /** Takes a write fault with the frame that the policy chooses. Returns whether it got one. */
     private boolean tryAllocate(MmId mm, Va va, boolean tagged) {
-        Choice choice = policy.choose(tagged);
-        framesScanned = Math.max(framesScanned, choice.looked());
-        askedTagged += tagged ? 1 : 0;
-        askedData += tagged ? 0 : 1;
+        Choice choice = policy.chooseFrame(tagged);
+        maxFramesScanned = Math.max(maxFramesScanned, choice.framesScanned());
+        taggedAllocations += tagged ? 1 : 0;
+        untaggedAllocations += tagged ? 0 : 1;
         Result result = twin.step(new Fault(mm, va, /* write= */ true, PolicyDesign.frame(choice)));
         if (result instanceof Result.Ok) {
             return true;
         }
-        refusedTagged += tagged ? 1 : 0;
-        refusedData += tagged ? 0 : 1;
+        failedTaggedAllocations += tagged ? 1 : 0;
+        failedUntaggedAllocations += tagged ? 0 : 1;
         return false;
     }
 
@@ -133,9 +133,9 @@ final class WorkloadPageActions {
         if (machine().mm(mm).pins().has(va)) {
             return;
         }
-        twin.must(new Madvise(mm, va, /* len= */ 1, Advice.DONTNEED));
+        twin.stepMustSucceed(new Madvise(mm, va, /* len= */ 1, Advice.DONTNEED));
         while (machine().mm(mm).call() != null) {
-            twin.must(new Zap(mm));
+            twin.stepMustSucceed(new Zap(mm));
         }
     }
 
@@ -151,12 +151,12 @@ final class WorkloadPageActions {
         }
         if (!longTerm) {
             // Storage.Pin is the short-term pin, which is allowed on any frame. Pin, below, is the long-term pin.
-            twin.must(new Storage.Pin(mm, va, /* write= */ true));
+            twin.stepMustSucceed(new Storage.Pin(mm, va, /* write= */ true));
             shortPins.add(new ShortPin(mm, va, releaseTick));
             return;
         }
         Result result = twin.step(new Pin(mm, va, /* write= */ true));
-        if (isRefusedAsTagStorage(result) && faults.leave(entry.page())) {
+        if (isRefusedAsTagStorage(result) && faults.migrateOutOfFrame(entry.page())) {
             Pte.@Nullable Present migrated = machine().mm(mm).present(va);
             if (migrated != null && migrated.prot() == Prot.RW) {
                 twin.step(new Pin(mm, va, /* write= */ true));
@@ -171,7 +171,7 @@ final class WorkloadPageActions {
     void releaseDuePins(int tick) {
         for (ShortPin pin : List.copyOf(shortPins)) {
             if (pin.tick() <= tick) {
-                twin.must(new Unpin(pin.mm(), pin.va()));
+                twin.stepMustSucceed(new Unpin(pin.mm(), pin.va()));
                 shortPins.remove(pin);
             }
         }
@@ -186,24 +186,24 @@ final class WorkloadPageActions {
         return twin.machine();
     }
 
-    long askedTagged() {
-        return askedTagged;
+    long taggedAllocations() {
+        return taggedAllocations;
     }
 
-    long refusedTagged() {
-        return refusedTagged;
+    long failedTaggedAllocations() {
+        return failedTaggedAllocations;
     }
 
-    long askedData() {
-        return askedData;
+    long untaggedAllocations() {
+        return untaggedAllocations;
     }
 
-    long refusedData() {
-        return refusedData;
+    long failedUntaggedAllocations() {
+        return failedUntaggedAllocations;
     }
 
-    int framesScanned() {
-        return framesScanned;
+    int maxFramesScanned() {
+        return maxFramesScanned;
     }
 
     long storageFaults() {

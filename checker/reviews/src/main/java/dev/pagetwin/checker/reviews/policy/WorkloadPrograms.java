@@ -51,7 +51,7 @@ final class WorkloadPrograms {
     private final Policy policy;
     private final Workload workload;
     /** The size of the simulated machine, and the length of the run. */
-    private final Size size;
+    private final WorkloadSize size;
 
     private final Random random;
 
@@ -64,7 +64,7 @@ final class WorkloadPrograms {
     private final WorkloadPageActions pageActions;
 
     /** For each program, how many pages of its working set it has faulted in. */
-    private final int[] populatedPages = new int[Size.PROGRAMS];
+    private final int[] populatedPages = new int[WorkloadSize.PROGRAMS];
 
     /** Whether {@link #evacuateForFirstMteVma} has already moved the data out of tag storage. */
     private boolean storageEvacuated;
@@ -72,7 +72,7 @@ final class WorkloadPrograms {
     /** The pages that were already mapped when their VMA became PROT_MTE. */
     private long becameTagged;
 
-    WorkloadPrograms(Policy policy, Workload workload, Size size, long seed) {
+    WorkloadPrograms(Policy policy, Workload workload, WorkloadSize size, long seed) {
         this.policy = policy;
         this.workload = workload;
         this.size = size;
@@ -81,7 +81,7 @@ final class WorkloadPrograms {
         // PolicyDesign turns the policy into the allocator code that the model's kernel runs.
         PolicyDesign design = new PolicyDesign(policy);
         twin = new PolicyTwin(size.bounds(design.claim()), design);
-        faults = new FaultHandler(twin, tagged -> PolicyDesign.frame(policy.target(tagged)));
+        faults = new FaultHandler(twin, tagged -> PolicyDesign.frame(policy.chooseMigrationTarget(tagged)));
         pageActions = new WorkloadPageActions(policy, twin, faults);
     }
 
@@ -103,24 +103,24 @@ final class WorkloadPrograms {
         }
         // How the frames of tag storage were used during the run.
         TagStorageUsage usage = twin.usage();
-        long taggedPages = pageActions.askedTagged() - pageActions.refusedTagged() + becameTagged;
+        long taggedPages = pageActions.taggedAllocations() - pageActions.failedTaggedAllocations() + becameTagged;
         return new PolicyMeasurement(
                 policy.name(),
                 policy.description(),
-                policy.mayTagStorage(),
+                policy.allowsTaggedPageInStorage(),
                 workload,
                 twin.steps(),
-                usage.idle(),
-                usage.kept(),
-                usage.data(),
-                faults.moved(),
+                usage.idleFraction(),
+                usage.unavailableFraction(),
+                usage.dataFraction(),
+                faults.migratedPages(),
                 taggedPages,
-                pageActions.askedTagged(),
-                pageActions.refusedTagged(),
-                pageActions.askedData(),
-                pageActions.refusedData(),
-                pageActions.framesScanned(),
-                faults.tries(),
+                pageActions.taggedAllocations(),
+                pageActions.failedTaggedAllocations(),
+                pageActions.untaggedAllocations(),
+                pageActions.failedUntaggedAllocations(),
+                pageActions.maxFramesScanned(),
+                faults.maxClaimAttempts(),
                 pageActions.storageFaults(),
                 pageActions.killedProcesses(),
                 divergence,
@@ -131,15 +131,15 @@ final class WorkloadPrograms {
 
     /** Starts the programs in turn. Each faults in its whole working set before the next starts. */
     private void startAll() {
-        for (int program = 0; program < Size.PROGRAMS; program++) {
+        for (int program = 0; program < WorkloadSize.PROGRAMS; program++) {
             start(program, /* time= */ 0);
-            grow(program, wantedPages(program));
+            grow(program, workingSetPages(program));
         }
     }
 
     /** Faults in up to {@code pages} more pages of a program's working set. */
     private void grow(int program, int pages) {
-        for (int i = 0; i < pages && populatedPages[program] < wantedPages(program); i++) {
+        for (int i = 0; i < pages && populatedPages[program] < workingSetPages(program); i++) {
             write(program, Va.of(populatedPages[program]++));
         }
     }
@@ -148,20 +148,20 @@ final class WorkloadPrograms {
     private void tick(int tick) {
         double time = (double) tick / size.ticks();
         pageActions.releaseDuePins(tick);
-        for (int program = 0; program < Size.PROGRAMS; program++) {
+        for (int program = 0; program < WorkloadSize.PROGRAMS; program++) {
             enableMteIfDue(program, time);
             grow(program, PAGES_PER_TICK);
         }
         // Every value is drawn in every tick, needed or not, so that all policies see the same random sequence.
-        int program = random.nextInt(Size.PROGRAMS);
-        Va va = Va.of(random.nextInt(wantedPages(program)));
+        int program = random.nextInt(WorkloadSize.PROGRAMS);
+        Va va = Va.of(random.nextInt(workingSetPages(program)));
         int percentile = random.nextInt(100);
         int releaseTick = 1 + tick + random.nextInt(PIN_TICKS);
         boolean longTerm = random.nextInt(ONE_LONG_PIN_IN) == 0;
-        MmId mm = mm(program);
-        int exitsBelow = workload.exits();
-        int discardsBelow = exitsBelow + workload.discards();
-        int pinsBelow = discardsBelow + workload.pins();
+        MmId mm = processOf(program);
+        int exitsBelow = workload.exitPercent();
+        int discardsBelow = exitsBelow + workload.discardPercent();
+        int pinsBelow = discardsBelow + workload.pinPercent();
         if (percentile < exitsBelow) {
             exit(mm);
             start(program, time);
@@ -175,12 +175,12 @@ final class WorkloadPrograms {
     }
 
     /** The size of a program's working set. */
-    private int wantedPages(int program) {
-        return workload.wanted(program, size);
+    private int workingSetPages(int program) {
+        return workload.workingSetPages(program, size);
     }
 
     /** The process of a program. Process 0 is the {@link #PARENT}. */
-    private static MmId mm(int program) {
+    private static MmId processOf(int program) {
         return MmId.of(program + 1);
     }
 
@@ -196,37 +196,37 @@ final class WorkloadPrograms {
      * @param time the part of the run that has passed, from 0 to 1
      */
     private void start(int program, double time) {
-        MmId mm = mm(program);
+        MmId mm = processOf(program);
         populatedPages[program] = 0;
-        twin.must(new Fork(PARENT, mm));
+        twin.stepMustSucceed(new Fork(PARENT, mm));
         int tagged = taggedPages(program, time);
         if (tagged > 0) {
-            twin.must(new Mmap(mm, Va.of(0), tagged, Prot.RW, /* mte= */ true));
+            twin.stepMustSucceed(new Mmap(mm, Va.of(0), tagged, Prot.RW, /* mte= */ true));
             evacuateForFirstMteVma();
         }
-        int rest = wantedPages(program) - tagged;
+        int rest = workingSetPages(program) - tagged;
         if (rest > 0) {
-            twin.must(new Mmap(mm, Va.of(tagged), rest, Prot.RW, /* mte= */ false));
+            twin.stepMustSucceed(new Mmap(mm, Va.of(tagged), rest, Prot.RW, /* mte= */ false));
         }
     }
 
     /** The number of pages at the start of a program's mapping that are PROT_MTE at this time. */
     private int taggedPages(int program, double time) {
-        return (int) Math.round(wantedPages(program) * workload.tagged(program, time));
+        return (int) Math.round(workingSetPages(program) * workload.taggedFraction(program, time));
     }
 
     private void exit(MmId mm) {
         pageActions.forgetPinsOf(mm);
-        twin.must(new Exit(mm));
+        twin.stepMustSucceed(new Exit(mm));
         // Each Zap step clears a part of the page tables. The process is gone after the last.
         while (machine().alive(mm)) {
-            twin.must(new Zap(mm));
+            twin.stepMustSucceed(new Zap(mm));
         }
     }
 
     /** Enables {@code PROT_MTE} on the existing mapping when the workload calls for it. */
     private void enableMteIfDue(int program, double time) {
-        MmId mm = mm(program);
+        MmId mm = processOf(program);
         int tagged = taggedPages(program, time);
         // Nothing is to be done if no page should be tagged, or if the last page that should be is PROT_MTE already.
         if (tagged == 0 || machine().mm(mm).vmas().at(Va.of(tagged - 1)).mte()) {
@@ -236,11 +236,11 @@ final class WorkloadPrograms {
         becameTagged += machine().mm(mm).ptes().keys().stream()
                 .filter(va -> va.index() < tagged)
                 .count();
-        twin.must(new Mprotect(mm, Va.of(0), tagged, Prot.RW, /* mte= */ true));
+        twin.stepMustSucceed(new Mprotect(mm, Va.of(0), tagged, Prot.RW, /* mte= */ true));
         while (machine().mm(mm).call() instanceof Protecting) {
             // If the next PTE cannot be changed yet, the tags of its page must be cleared first.
             if (!(twin.step(new Mprotect.ChangePte(mm)) instanceof Result.Ok)) {
-                twin.must(new Mprotect.ClearTags(mm));
+                twin.stepMustSucceed(new Mprotect.ClearTags(mm));
             }
         }
         evacuateForFirstMteVma();
@@ -258,14 +258,14 @@ final class WorkloadPrograms {
         for (Pfn frame : machine().bounds().pfns()) {
             boolean isTagStorage = machine().blockAround(frame) != null;
             if (isTagStorage && !machine().free(frame)) {
-                faults.leave(frame);
+                faults.migrateOutOfFrame(frame);
             }
         }
     }
 
     /** Lets a program write to a page. If a fault kills the program's process, a new process takes over. */
     private void write(int program, Va va) {
-        MmId mm = mm(program);
+        MmId mm = processOf(program);
         if (pageActions.write(mm, va) == WriteResult.KILLED) {
             exit(mm);
             start(program, /* time= */ 0);

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
 import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.policy.PolicyComparison;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement;
-import dev.pagetwin.checker.reviews.policy.Size;
+import dev.pagetwin.checker.reviews.policy.WorkloadSize;
 import java.util.List;
 import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -43,8 +43,8 @@ final class PoliciesJson {
             List<RowJson> rows) {}
 
     private record SizeJson(int pages, int tagPages, int ratio, int block, int programs, int ticks) {
-        static SizeJson of(Size size) {
-            return new SizeJson(size.pages(), size.tagPages(), size.ratio(), size.block(), Size.PROGRAMS, size.ticks());
+        static SizeJson of(WorkloadSize size) {
+            return new SizeJson(size.dataPages(), size.tagPages(), size.ratio(), size.pagesPerBlock(), WorkloadSize.PROGRAMS, size.ticks());
         }
     }
 
@@ -57,7 +57,7 @@ final class PoliciesJson {
             @Nullable String divergence,
             @Json.Inline @Nullable MetricsJson metrics) {
         static RowJson of(PolicyMeasurement row) {
-            boolean foundBug = !row.holds();
+            boolean foundBug = !row.passed();
             Verdict verdict = ModelVerdicts.judge(new Reviewed(foundBug, /* complete= */ true))
                     .verdict();
             return new RowJson(
@@ -66,8 +66,8 @@ final class PoliciesJson {
                     row.description(),
                     row.steps(),
                     verdict.name(),
-                    row.holds() ? null : PoliciesReport.verdictText(row),
-                    row.holds() ? MetricsJson.of(row) : null);
+                    row.passed() ? null : PoliciesReport.verdictText(row),
+                    row.passed() ? MetricsJson.of(row) : null);
         }
     }
 
@@ -92,18 +92,18 @@ final class PoliciesJson {
             long signals) {
         static MetricsJson of(PolicyMeasurement row) {
             return new MetricsJson(
-                    rounded(row.idle()),
-                    rounded(row.kept()),
-                    rounded(row.data()),
-                    row.moved(),
-                    row.tagged(),
-                    row.askedTagged(),
-                    row.refusedTagged(),
-                    row.askedData(),
-                    row.refusedData(),
-                    row.looked(),
-                    row.tries(),
-                    row.waits(),
+                    rounded(row.idleFraction()),
+                    rounded(row.unavailableFraction()),
+                    rounded(row.dataFraction()),
+                    row.migratedPages(),
+                    row.taggedPages(),
+                    row.taggedAllocations(),
+                    row.failedTaggedAllocations(),
+                    row.untaggedAllocations(),
+                    row.failedUntaggedAllocations(),
+                    row.maxFramesScanned(),
+                    row.maxClaimAttempts(),
+                    row.storageFaults(),
                     row.signals());
         }
     }

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
 import dev.pagetwin.checker.reviews.policy.PolicyComparison;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement;
-import dev.pagetwin.checker.reviews.policy.Size;
+import dev.pagetwin.checker.reviews.policy.WorkloadSize;
 import dev.pagetwin.checker.reviews.policy.Workload;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,8 +29,8 @@ import java.util.stream.Collectors;
 public record PoliciesReport(PolicyComparison comparison) {
     /** The overall result, ignoring policies that are expected to violate the specification. */
     public Verdict verdict() {
-        boolean interrupted = !comparison.complete();
-        boolean foundBug = !comparison.holds();
+        boolean interrupted = !comparison.isComplete();
+        boolean foundBug = !comparison.passed();
         // These runs are simulations. They have no search that could be incomplete.
         return ReviewReport.verdict(interrupted, new Reviewed(foundBug, /* complete= */ true));
     }
@@ -49,7 +49,7 @@ public record PoliciesReport(PolicyComparison comparison) {
         lines.addAll(table(workload).lines(colours));
         // The table leaves out the runs that do not pass, so say below it why each has failed.
         comparison.rows(workload).stream()
-                .filter(row -> !row.holds())
+                .filter(row -> !row.passed())
                 .forEach(row -> lines.addAll(Wrap.words("", row.policy() + ": " + verdictText(row))));
         return lines;
     }
@@ -75,7 +75,7 @@ public record PoliciesReport(PolicyComparison comparison) {
                     + "no tag storage for a page; those that ended in a signal.";
 
     String modelDescription() {
-        Size size = comparison.size();
+        WorkloadSize size = comparison.size();
         return String.format(
                 Locale.ROOT,
                 "%s, %s of tag storage in blocks of %d, each page with the tags of %d; a quarter of the data pages is "
@@ -83,11 +83,11 @@ public record PoliciesReport(PolicyComparison comparison) {
                         + "which one of them writes to a page, frees one, pins one, or exits and is replaced "
                         + "by another. All pages are of order 0 and movable; nothing is shared, swapped or reclaimed. "
                         + "Seed %d.",
-                Phrases.count(size.pages(), "data page"),
+                Phrases.count(size.dataPages(), "data page"),
                 Phrases.count(size.tagPages(), "page"),
-                size.block(),
+                size.pagesPerBlock(),
                 size.ratio(),
-                Size.PROGRAMS,
+                WorkloadSize.PROGRAMS,
                 Phrases.count(size.ticks(), "tick"),
                 comparison.seed());
     }
@@ -106,17 +106,17 @@ public record PoliciesReport(PolicyComparison comparison) {
                 ">waits",
                 ">signals");
         for (PolicyMeasurement row : comparison.rows(workload)) {
-            if (row.holds()) {
+            if (row.passed()) {
                 table.row(
                         row.policy(),
-                        percent(row.idle()),
-                        percent(row.kept()),
-                        String.format(Locale.ROOT, "%.2f", row.movedEach()),
-                        row.refusedTagged() + "/" + row.askedTagged(),
-                        row.refusedData() + "/" + row.askedData(),
-                        row.looked(),
-                        row.tries() == 0 ? "-" : (Object) row.tries(),
-                        row.waits(),
+                        percent(row.idleFraction()),
+                        percent(row.unavailableFraction()),
+                        String.format(Locale.ROOT, "%.2f", row.migrationsPerTaggedPage()),
+                        row.failedTaggedAllocations() + "/" + row.taggedAllocations(),
+                        row.failedUntaggedAllocations() + "/" + row.untaggedAllocations(),
+                        row.maxFramesScanned(),
+                        row.maxClaimAttempts() == 0 ? "-" : (Object) row.maxClaimAttempts(),
+                        row.storageFaults(),
                         row.signals());
             }
         }
@@ -128,22 +128,22 @@ public record PoliciesReport(PolicyComparison comparison) {
     }
 
     static String verdictText(PolicyMeasurement row) {
-        Divergence divergence = row.wrong();
-        return divergence == null ? "PASS" : divergence.summary() + ", at " + row.at();
+        Divergence divergence = row.divergence();
+        return divergence == null ? "PASS" : divergence.summary() + ", at " + row.divergingStep();
     }
 
     /** The summary line. */
     public String sentence() {
         List<PolicyMeasurement> rows = comparison.rows();
         String failedRuns = rows.stream()
-                .filter(row -> !row.holds())
+                .filter(row -> !row.passed())
                 .map(row -> row.policy() + " in " + row.workload().text())
                 .collect(Collectors.joining(", "));
-        long passedRuns = rows.stream().filter(PolicyMeasurement::holds).count();
+        long passedRuns = rows.stream().filter(PolicyMeasurement::passed).count();
         return String.format(
                 Locale.ROOT,
                 "%s%d of %d runs pass, in %,d verified steps; %s",
-                comparison.complete() ? "" : "interrupted: ",
+                comparison.isComplete() ? "" : "interrupted: ",
                 passedRuns,
                 rows.size(),
                 comparison.steps(),

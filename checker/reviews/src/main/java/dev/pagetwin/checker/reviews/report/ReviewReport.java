@@ -10,7 +10,7 @@ import dev.pagetwin.checker.model.report.CexJson;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
-import dev.pagetwin.checker.reviews.Answers.Answer;
+import dev.pagetwin.checker.reviews.ReviewAnswerer.Answer;
 import dev.pagetwin.checker.reviews.Concern;
 import dev.pagetwin.checker.reviews.Review;
 import java.util.ArrayList;
@@ -25,24 +25,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param series the result for each review question, for the series as posted
  * @param proposals for each proposed fix, the result for each question
- * @param others for each alternative design, the result for each preset
+ * @param alternatives for each alternative design, the result for each preset
  * @param interrupted whether the review was interrupted
  */
 public record ReviewReport(
         Review review,
         List<Answer> series,
         List<List<Answer>> proposals,
-        List<List<Answer>> others,
+        List<List<Answer>> alternatives,
         boolean interrupted) {
     /**
      * INCONCLUSIVE after an interrupt. Else FAIL if the series or an alternative has a counterexample, and INCONCLUSIVE
      * if a search met a limit.
      */
     public Verdict verdict() {
-        List<Answer> answers = Stream.concat(series.stream(), others.stream().flatMap(List::stream))
+        List<Answer> answers = Stream.concat(series.stream(), alternatives.stream().flatMap(List::stream))
                 .toList();
         boolean foundBug = answers.stream().anyMatch(answer -> answer.counterexample() != null);
-        return verdict(interrupted, new Reviewed(foundBug, answers.stream().allMatch(Answer::complete)));
+        return verdict(interrupted, new Reviewed(foundBug, answers.stream().allMatch(Answer::isComplete)));
     }
 
     /**
@@ -56,7 +56,7 @@ public record ReviewReport(
     }
 
     /** Formats one answer: its verdict, its question or preset, and the size of its counterexample or search. */
-    public static List<String> lines(String subject, Answer answer, Colours colours) {
+    public static List<String> answerLines(String subject, Answer answer, Colours colours) {
         Counterexample cex = answer.counterexample();
         String reason = answer.incompleteBecause();
         String evidence = Phrases.count(answer.explored(), "state");
@@ -65,7 +65,7 @@ public record ReviewReport(
         } else if (reason != null) {
             evidence = reason;
         }
-        return Wrap.words("  " + word(answer) + "  ", subject + " (" + evidence + ")").stream()
+        return Wrap.words("  " + verdictName(answer) + "  ", subject + " (" + evidence + ")").stream()
                 .map(line -> colours.verdict(verdictOf(answer), line))
                 .toList();
     }
@@ -76,7 +76,7 @@ public record ReviewReport(
      *
      * @param pass the word by which the report shows a passing answer
      */
-    public static List<String> rest(Review review, String pass) {
+    public static List<String> fixedSeriesFootnote(Review review, String pass) {
         List<Concern> withoutBug = review.concerns().stream()
                 .filter(concern -> concern.bug() == null)
                 .toList();
@@ -95,34 +95,34 @@ public record ReviewReport(
                 "",
                 "Each " + pass + (noneAsPosted ? "" : " in " + String.join(" and ", presetsOfFixedSeries))
                         + " was obtained with "
-                        + review.rest().name()
+                        + review.fixedSeries().name()
                         + ", the patch series with its bugs fixed, because a search stops at the first bug."));
         return lines;
     }
 
     /** PASS, FAIL or INCONCLUSIVE. */
-    public static String word(Answer answer) {
+    public static String verdictName(Answer answer) {
         return verdictOf(answer).name();
     }
 
     private static Verdict verdictOf(Answer answer) {
         boolean foundBug = answer.counterexample() != null;
-        return ModelVerdicts.judge(new Reviewed(foundBug, answer.complete())).verdict();
+        return ModelVerdicts.judge(new Reviewed(foundBug, answer.isComplete())).verdict();
     }
 
     /** The text after the verdict on the last line. */
     public String sentence() {
         if (interrupted) {
             long answered = series.stream()
-                    .filter(answer -> answer.counterexample() != null || answer.complete())
+                    .filter(answer -> answer.counterexample() != null || answer.isComplete())
                     .count();
             return "interrupted, with " + answered + " of " + Phrases.count(series.size(), "question") + " about "
-                    + review.series().name() + " answered";
+                    + review.postedSeries().name() + " answered";
         }
         List<String> parts = new ArrayList<>();
         parts.add(failureCount(series));
         proposals.forEach(answers -> parts.add(failureCount(answers)));
-        for (List<Answer> answers : others) {
+        for (List<Answer> answers : alternatives) {
             boolean passesAll = answers.stream().allMatch(answer -> verdictOf(answer) == Verdict.PASS);
             parts.add(answers.get(0).design().name() + (passesAll ? " passes all" : " does not pass all"));
         }
@@ -150,7 +150,7 @@ public record ReviewReport(
                 interrupted,
                 review.concerns().stream().map(this::json).toList(),
                 proposals.stream().flatMap(List::stream).map(AnswerJson::of).toList(),
-                others.stream().flatMap(List::stream).map(AnswerJson::of).toList());
+                alternatives.stream().flatMap(List::stream).map(AnswerJson::of).toList());
     }
 
     private record Document(
@@ -182,7 +182,7 @@ public record ReviewReport(
                     answer.design().name(),
                     answer.preset().name(),
                     answer.explored(),
-                    word(answer),
+                    verdictName(answer),
                     cex == null ? null : CexJson.of(cex));
         }
     }

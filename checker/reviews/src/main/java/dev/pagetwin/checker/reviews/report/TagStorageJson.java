@@ -54,15 +54,15 @@ final class TagStorageJson {
             for (Formula formula : BlockReservation.FORMULAS) {
                 formulas.put(
                         formula.name(),
-                        ReservedJson.of(question.reserved(formula), question.block(), question.beyond(formula)));
+                        ReservedJson.of(question.reserved(formula), question.pagesPerBlock(), question.pagesPastEnd(formula)));
             }
             return new QuestionJson(
                     question.question(),
-                    question.start(),
-                    question.block(),
+                    question.regionStart(),
+                    question.pagesPerBlock(),
                     question.order(),
-                    question.first(),
-                    question.needed(),
+                    question.firstPfn(),
+                    question.neededPages(),
                     formulas);
         }
     }
@@ -81,7 +81,7 @@ final class TagStorageJson {
                         BlockReservation.FORMULAS.get(i).name(),
                         ReservedJson.of(row.reserved().get(i), /* scale= */ 1, /* beyond= */ null));
             }
-            return new RowJson(row.start(), row.block(), row.order(), row.tagPages(), row.needed(), formulas);
+            return new RowJson(row.regionStart(), row.pagesPerBlock(), row.order(), row.positions(), row.neededBlocks(), formulas);
         }
     }
 

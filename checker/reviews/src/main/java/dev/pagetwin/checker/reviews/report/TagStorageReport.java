@@ -42,7 +42,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         // complete if the search has covered all states.
         boolean foundBug = !isEveryReservationExact()
                 || race.stream().anyMatch(row -> row.answer().counterexample() != null);
-        boolean complete = race.stream().allMatch(row -> row.answer().complete());
+        boolean complete = race.stream().allMatch(row -> row.answer().isComplete());
         return ReviewReport.verdict(interrupted, new Reviewed(foundBug, complete));
     }
 
@@ -52,7 +52,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         for (Question question : questions) {
             BlockReservation.FORMULAS.forEach(formula -> reservations.add(question.reserved(formula)));
         }
-        return reservations.stream().allMatch(Reserved::right);
+        return reservations.stream().allMatch(Reserved::isExact);
     }
 
     /** Formats the review questions (in pages), then the grid (in blocks). Neither needs a search. */
@@ -81,7 +81,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
     private Table raceTable() {
         Table table = new Table("the copy", "result", "");
         for (CopyRace row : race) {
-            table.row(row.handling(), ReviewReport.word(row.answer()), evidenceOf(row));
+            table.row(row.handling(), ReviewReport.verdictName(row.answer()), evidenceOf(row));
         }
         return table;
     }
@@ -105,12 +105,12 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
     private Table questionTable() {
         Table table = tableWithFormulas("question");
         for (Question question : questions) {
-            List<Object> cells = new ArrayList<>(List.of(question.question(), question.needed()));
+            List<Object> cells = new ArrayList<>(List.of(question.question(), question.neededPages()));
             for (Formula formula : BlockReservation.FORMULAS) {
                 Reserved reserved = question.reserved(formula);
-                int beyond = question.beyond(formula);
+                int beyond = question.pagesPastEnd(formula);
                 String pastEndNote = beyond == 0 ? "" : ", " + beyond + " past the end";
-                int pagesPerBlock = question.block();
+                int pagesPerBlock = question.pagesPerBlock();
                 cells.add(reservationText(reserved, pagesPerBlock, pastEndNote));
             }
             table.row(cells.toArray());
@@ -130,11 +130,11 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
             }
             int lastOrder = grid.get(i).order();
             List<Object> cells = new ArrayList<>(List.of(
-                    row.start() == 0 ? "aligned" : row.start() + " pages on",
-                    row.block(),
+                    row.regionStart() == 0 ? "aligned" : row.regionStart() + " pages on",
+                    row.pagesPerBlock(),
                     firstOrder == lastOrder ? String.valueOf(firstOrder) : firstOrder + "-" + lastOrder,
-                    row.everywhere() ? "any" : commaSeparated(row.tagPages()),
-                    row.needed()));
+                    row.holdsAtEveryPosition() ? "any" : commaSeparated(row.positions()),
+                    row.neededBlocks()));
             for (Reserved reserved : row.reserved()) {
                 cells.add(reservationText(reserved, /* blockSize= */ 1, /* pastEndNote= */ ""));
             }
@@ -159,11 +159,11 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
      * every position of the allocation.
      */
     private static boolean sameOutcome(Row row, Row next) {
-        return row.everywhere()
-                && next.everywhere()
-                && row.start() == next.start()
-                && row.block() == next.block()
-                && row.needed() == next.needed()
+        return row.holdsAtEveryPosition()
+                && next.holdsAtEveryPosition()
+                && row.regionStart() == next.regionStart()
+                && row.pagesPerBlock() == next.pagesPerBlock()
+                && row.neededBlocks() == next.neededBlocks()
                 && row.reserved().equals(next.reserved());
     }
 
@@ -178,7 +178,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
      */
     private static String reservationText(Reserved reserved, int blockSize, String pastEndNote) {
         String number = String.valueOf(reserved.blocks() * blockSize);
-        if (reserved.right()) {
+        if (reserved.isExact()) {
             return number + pastEndNote;
         }
         List<String> errors = new ArrayList<>();

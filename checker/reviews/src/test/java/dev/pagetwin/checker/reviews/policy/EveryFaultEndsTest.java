@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.reviews.policy.FaultHandler.End;
+import dev.pagetwin.checker.reviews.policy.FaultHandler.FaultOutcome;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Result;
@@ -92,9 +92,9 @@ class EveryFaultEndsTest {
                     .withRegions(List.of(new Region(0, DATA, DATA, TAGS, block, RATIO)));
             twin = new PolicyTwin(bounds, Designs.reference());
             handler = new FailureInjector();
-            twin.must(new Fork(A, B));
-            twin.must(new Mmap(A, Va.of(0), STORED, Prot.RW, false));
-            twin.must(new Mmap(B, Va.of(0), STORED + TAGS, Prot.RW, false));
+            twin.stepMustSucceed(new Fork(A, B));
+            twin.stepMustSucceed(new Mmap(A, Va.of(0), STORED, Prot.RW, false));
+            twin.stepMustSucceed(new Mmap(B, Va.of(0), STORED + TAGS, Prot.RW, false));
             map(A, order, 0);
             if (!room) {
                 full();
@@ -102,14 +102,14 @@ class EveryFaultEndsTest {
             for (int i = 0; i < fates.size(); i++) {
                 for (int frame = 0; fates.get(i) != Fate.EMPTY && frame < block; frame++) {
                     int at = i * block + frame;
-                    twin.must(new Fault(B, Va.of(STORED + at), /* write= */ true, Pfn.of(DATA + at)));
+                    twin.stepMustSucceed(new Fault(B, Va.of(STORED + at), /* write= */ true, Pfn.of(DATA + at)));
                     if (fates.get(i).busy > 0) {
-                        twin.must(new Storage.Pin(B, Va.of(STORED + at), /* write= */ true));
+                        twin.stepMustSucceed(new Storage.Pin(B, Va.of(STORED + at), /* write= */ true));
                     }
                 }
             }
             if (pinned) {
-                twin.must(new Storage.Pin(A, Va.of(0), /* write= */ true));
+                twin.stepMustSucceed(new Storage.Pin(A, Va.of(0), /* write= */ true));
             }
             tagged();
         }
@@ -118,21 +118,21 @@ class EveryFaultEndsTest {
         private void full() {
             map(B, LARGE, DATA / 2);
             for (int i = 1; order == 0 && i < STORED; i++) {
-                twin.must(new Fault(A, Va.of(i), /* write= */ true, Pfn.of(i)));
+                twin.stepMustSucceed(new Fault(A, Va.of(i), /* write= */ true, Pfn.of(i)));
             }
         }
 
         private void map(MmId mm, int size, int frame) {
-            twin.must(
+            twin.stepMustSucceed(
                     size == 0
                             ? new Fault(mm, Va.of(0), /* write= */ true, Pfn.of(frame))
                             : new Large.Fault(mm, Va.of(0), size, Pfn.of(frame)));
         }
 
         private void tagged() {
-            twin.must(new Mprotect(A, Va.of(0), 1 << order, Prot.RW, true));
+            twin.stepMustSucceed(new Mprotect(A, Va.of(0), 1 << order, Prot.RW, true));
             while (twin.machine().mm(A).call() instanceof Protecting) {
-                twin.must(new Mprotect.ChangePte(A));
+                twin.stepMustSucceed(new Mprotect.ChangePte(A));
             }
         }
 
@@ -174,7 +174,7 @@ class EveryFaultEndsTest {
                 int size = bounds.regions().get(0).blockPages();
                 for (int i = block * size; i < (block + 1) * size; i++) {
                     if (twin.machine().mm(B).pins().has(Va.of(STORED + i))) {
-                        twin.must(new Unpin(B, Va.of(STORED + i)));
+                        twin.stepMustSucceed(new Unpin(B, Va.of(STORED + i)));
                     }
                 }
                 return fate.laterReason;
@@ -184,8 +184,8 @@ class EveryFaultEndsTest {
         /** The behaviour of v2: the PTE is unchanged, so the access is retried and faults again. */
         private final class Replayed extends FailureInjector {
             @Override
-            protected End migrateFaultingPage(MmId mm, Va va, Pfn page) {
-                twin.must(new Migrate.Finish(page));
+            protected FaultOutcome migrateFaultingPage(MmId mm, Va va, Pfn page) {
+                twin.stepMustSucceed(new Migrate.Finish(page));
                 if (twin.steps() > 10L * mostSteps(bounds, blocks())) {
                     throw new EndlessException();
                 }
@@ -199,10 +199,10 @@ class EveryFaultEndsTest {
         }
 
         /** One fault; the pins that a pattern lets go are no steps of it. */
-        End fault(int blocks) {
+        FaultOutcome fault(int blocks) {
             int pins = pins();
             long before = twin.steps();
-            End end = handler.handle(A, Va.of(0));
+            FaultOutcome end = handler.handle(A, Va.of(0));
             long steps = twin.steps() - before - (pins - pins());
             assertThat(steps).as("steps of a fault").isLessThanOrEqualTo(mostSteps(bounds, blocks));
             assertThat(twin.machine().mm(A).call()).isNull();
@@ -245,53 +245,53 @@ class EveryFaultEndsTest {
                 .orElse(null);
     }
 
-    private static End expected(List<Fate> fates, boolean pinned, boolean room) {
+    private static FaultOutcome expected(List<Fate> fates, boolean pinned, boolean room) {
         Fate stops = stopping(fates);
         if (stops == null) {
-            return End.MAPPED;
+            return FaultOutcome.MAPPED;
         }
-        return stops == Fate.PINNED && !pinned && room ? End.MOVED : End.SIGNAL;
+        return stops == Fate.PINNED && !pinned && room ? FaultOutcome.MOVED : FaultOutcome.SIGNAL;
     }
 
     @ParameterizedTest
     @CsvSource({"1, 0, 1", "2, 0, 1", "1, 3, 2", "2, 3, 1"})
     @Tag("slow")
     void everyFaultEndsInAMappingAMigrationOrASignalWithinItsBound(int block, int order, int blocks) {
-        Map<End, Integer> ends = new EnumMap<>(End.class);
+        Map<FaultOutcome, Integer> ends = new EnumMap<>(FaultOutcome.class);
         for (List<Fate> fates : patterns(blocks)) {
             for (int own = 0; own < 4; own++) {
                 boolean pinned = own % 2 == 1;
                 boolean room = own / 2 == 1;
                 Case scenario = new Case(block, order, fates, pinned, room);
-                End end = scenario.fault(blocks);
+                FaultOutcome end = scenario.fault(blocks);
                 assertThat(end)
                         .as("%s, pinned %s, room %s", fates, pinned, room)
                         .isEqualTo(expected(fates, pinned, room));
                 boolean waits =
                         scenario.twin.machine().mm(A).presentAt(Va.of(0)).waits();
-                assertThat(waits).as("where it moved there is storage").isEqualTo(end == End.SIGNAL);
+                assertThat(waits).as("where it moved there is storage").isEqualTo(end == FaultOutcome.SIGNAL);
                 ends.merge(end, 1, Integer::sum);
             }
         }
-        assertThat(ends).containsOnlyKeys(End.values());
+        assertThat(ends).containsOnlyKeys(FaultOutcome.values());
     }
 
     @ParameterizedTest
     @CsvSource({"true, true, SIGNAL", "true, false, SIGNAL", "false, true, MOVED", "false, false, SIGNAL"})
-    void aFaultOnATagStoragePageEndsWithinItsBound(boolean pinned, boolean room, End end) {
+    void aFaultOnATagStoragePageEndsWithinItsBound(boolean pinned, boolean room, FaultOutcome end) {
         Case scenario = new Case(1, 0, List.of(Fate.EMPTY), /* pinned= */ false, /* room= */ true);
         PolicyTwin twin = scenario.twin;
         for (int i = 1; !room && i < DATA; i++) {
             boolean ours = i < STORED;
-            twin.must(new Fault(ours ? A : B, Va.of(i % STORED), /* write= */ true, Pfn.of(i)));
+            twin.stepMustSucceed(new Fault(ours ? A : B, Va.of(i % STORED), /* write= */ true, Pfn.of(i)));
         }
         Va va = Va.of(STORED + 3);
-        twin.must(new Fault(B, va, /* write= */ true, Pfn.of(DATA + 3)));
+        twin.stepMustSucceed(new Fault(B, va, /* write= */ true, Pfn.of(DATA + 3)));
         if (pinned) {
-            twin.must(new Storage.Pin(B, va, /* write= */ true));
+            twin.stepMustSucceed(new Storage.Pin(B, va, /* write= */ true));
         }
-        twin.must(new Mprotect(B, va, 1, Prot.RW, true));
-        twin.must(new Mprotect.ChangePte(B));
+        twin.stepMustSucceed(new Mprotect(B, va, 1, Prot.RW, true));
+        twin.stepMustSucceed(new Mprotect.ChangePte(B));
         assertThat(twin.machine().mm(B).presentAt(va).waits()).isTrue();
         long before = twin.steps();
         assertThat(scenario.handler.handle(B, va)).isEqualTo(end);
@@ -301,8 +301,8 @@ class EveryFaultEndsTest {
     @Test
     void aClaimIsTriedThreeTimesAndNoMore() {
         Case scenario = new Case(1, 0, List.of(Fate.PINNED), /* pinned= */ false, /* room= */ true);
-        assertThat(scenario.fault(1)).isEqualTo(End.MOVED);
-        assertThat(scenario.handler.tries()).isEqualTo(Storage.TRIES).isEqualTo(3);
+        assertThat(scenario.fault(1)).isEqualTo(FaultOutcome.MOVED);
+        assertThat(scenario.handler.maxClaimAttempts()).isEqualTo(Storage.TRIES).isEqualTo(3);
         assertThat(scenario.twin.machine().mm(B).pins().size())
                 .as("what does not move is where it was")
                 .isEqualTo(1);
@@ -315,7 +315,7 @@ class EveryFaultEndsTest {
             if (pinned) {
                 assertThat(scenario.fault(1))
                         .as("both are pinned: a signal, as the step itself says")
-                        .isEqualTo(End.SIGNAL);
+                        .isEqualTo(FaultOutcome.SIGNAL);
             } else {
                 assertThatThrownBy(() -> scenario.fault(1)).isInstanceOf(EndlessException.class);
             }
@@ -328,14 +328,14 @@ class EveryFaultEndsTest {
             assertThat(new Case(1, 0, List.of(fate), /* pinned= */ false, /* room= */ true)
                             .replayed()
                             .fault(1))
-                    .isEqualTo(End.MAPPED);
+                    .isEqualTo(FaultOutcome.MAPPED);
         }
     }
 
     @Test
     void failuresMatchTheSpecification() {
         Case scenario = new Case(1, 0, List.of(Fate.PINNED), /* pinned= */ false, /* room= */ true);
-        scenario.twin.must(new Storage.Reserve(A, Va.of(0)));
+        scenario.twin.stepMustSucceed(new Storage.Reserve(A, Va.of(0)));
         assertThat(scenario.twin.step(new Storage.Fail(A, Why.BUSY))).isInstanceOf(Result.Failed.class);
         assertThat(Why.values()).containsExactly(Why.BUSY, Why.SIGNAL, Why.NOMEM);
     }

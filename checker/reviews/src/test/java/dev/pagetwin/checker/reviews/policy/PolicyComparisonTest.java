@@ -20,9 +20,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The tag storage policies in a small machine, with pinned results. */
 @Tag("slow")
 class PolicyComparisonTest {
-    private static final Size SMALL = new Size(48, 4, 1, 40);
+    private static final WorkloadSize SMALL = new WorkloadSize(48, 4, 1, 40);
     private static final PolicyComparison RAN =
-            PolicyComparison.of(SMALL, 1, (activity, done, total) -> {}, Stop.NEVER, (workload, soFar) -> {});
+            PolicyComparison.runAll(SMALL, 1, (activity, done, total) -> {}, Stop.NEVER, (workload, soFar) -> {});
 
     private static PolicyMeasurement row(Workload workload, String policy) {
         return RAN.rows(workload).stream()
@@ -33,9 +33,9 @@ class PolicyComparisonTest {
 
     @Test
     void allPoliciesPassExceptTheCpulessNode() {
-        assertThat(RAN.holds()).isTrue();
+        assertThat(RAN.passed()).isTrue();
         assertThat(RAN.rows()).hasSize(Workload.values().length * Policies.ALL.size());
-        assertThat(RAN.rows().stream().filter(row -> !row.holds()).map(PolicyMeasurement::policy))
+        assertThat(RAN.rows().stream().filter(row -> !row.passed()).map(PolicyMeasurement::policy))
                 .isNotEmpty()
                 .containsOnly("numa");
     }
@@ -43,13 +43,13 @@ class PolicyComparisonTest {
     @Test
     void theNodeWithoutCpusTakesTagStorageForTagsWhenTheRestIsFull() {
         PolicyMeasurement row = row(Workload.SERVICES, "numa");
-        Divergence wrong = Objects.requireNonNull(row.wrong());
+        Divergence wrong = Objects.requireNonNull(row.divergence());
         assertThat(wrong.failure()).isEqualTo(FailureClass.DIVERGENCE);
         assertThat(wrong.differences().get(0).path()).isEqualTo("result");
         assertThat(wrong.differences().get(0).spec()).isEqualTo("rejected not-taggable");
         assertThat(wrong.differences().get(0).impl()).isEqualTo("ok");
-        assertThat(row.at()).startsWith("fault ");
-        assertThat(row(Workload.SERVICES, "migrate-type").holds())
+        assertThat(row.divergingStep()).startsWith("fault ");
+        assertThat(row(Workload.SERVICES, "migrate-type").passed())
                 .as("which differs in nothing else")
                 .isTrue();
     }
@@ -58,36 +58,36 @@ class PolicyComparisonTest {
     void onlyClaimingAllStorageWithholdsMuchMemoryFromData() {
         for (PolicyMeasurement row : RAN.rows()) {
             boolean whole = row.policy().equals("first-mte") || row.policy().equals("carved-out");
-            assertThat(row.kept() > 0.05)
+            assertThat(row.unavailableFraction() > 0.05)
                     .as("%s in %s", row.policy(), row.workload())
                     .isEqualTo(whole);
         }
-        assertThat(row(Workload.SERVICES, "carved-out").data()).isZero();
+        assertThat(row(Workload.SERVICES, "carved-out").dataFraction()).isZero();
     }
 
     @Test
     void excludingTaggedPagesFromCmaFailsMoreAllocations() {
-        assertThat(row(Workload.EVERYTHING, "cma-separate").refusedTagged())
-                .isGreaterThan(row(Workload.EVERYTHING, "cma-shared").refusedTagged());
+        assertThat(row(Workload.EVERYTHING, "cma-separate").failedTaggedAllocations())
+                .isGreaterThan(row(Workload.EVERYTHING, "cma-shared").failedTaggedAllocations());
     }
 
     @Test
     void onlyPutBackScansMoreThanOneFrame() {
         for (PolicyMeasurement row : RAN.rows()) {
-            assertThat(row.looked()).isLessThanOrEqualTo(row.policy().equals("cma-put-back") ? SMALL.all() : 1);
+            assertThat(row.maxFramesScanned()).isLessThanOrEqualTo(row.policy().equals("cma-put-back") ? SMALL.totalPages() : 1);
         }
-        assertThat(row(Workload.EVERYTHING, "cma-put-back").looked()).isGreaterThan(1);
+        assertThat(row(Workload.EVERYTHING, "cma-put-back").maxFramesScanned()).isGreaterThan(1);
     }
 
     @Test
     void resultsDependOnlyOnTheSeed() {
-        Size tiny = new Size(32, 4, 2, 10);
+        WorkloadSize tiny = new WorkloadSize(32, 4, 2, 10);
         assertThat(text(tiny, 3)).isEqualTo(text(tiny, 3)).isNotEqualTo(text(tiny, 4));
     }
 
-    private static String text(Size size, long seed) {
+    private static String text(WorkloadSize size, long seed) {
         PoliciesReport report = new PoliciesReport(
-                PolicyComparison.of(size, seed, (activity, done, total) -> {}, Stop.NEVER, (workload, soFar) -> {}));
+                PolicyComparison.runAll(size, seed, (activity, done, total) -> {}, Stop.NEVER, (workload, soFar) -> {}));
         List<String> lines = new ArrayList<>(report.lines(Workload.SERVICES, Colours.PLAIN));
         lines.add(Json.of(report.json())
                 .toString()
@@ -103,7 +103,7 @@ class PolicyComparisonTest {
                 .hasSize(9);
         assertThat(Policies.ALL.stream()
                         .map(policy -> policy.get())
-                        .filter(Policy::mayTagStorage)
+                        .filter(Policy::allowsTaggedPageInStorage)
                         .map(Policy::name))
                 .containsExactly("numa");
     }
@@ -116,19 +116,19 @@ class PolicyComparisonTest {
         "64, 8, 1, 0, ticks=0 is not 1 to 100000"
     })
     void sizesAreBounded(int pages, int ratio, int block, int ticks, String message) {
-        assertThatThrownBy(() -> new Size(pages, ratio, block, ticks)).hasMessage(message);
+        assertThatThrownBy(() -> new WorkloadSize(pages, ratio, block, ticks)).hasMessage(message);
     }
 
     @ParameterizedTest
     @CsvSource({"32, 32, 4", "768, 4, 4", "33, 5, 3", "768, 32, 1"})
     void extremeSizesGiveValidMachines(int pages, int ratio, int block) {
-        Size size = new Size(pages, ratio, block, 1);
+        WorkloadSize size = new WorkloadSize(pages, ratio, block, 1);
         assertThat(size.bounds(dev.pagetwin.spec.Profile.Claim.ON_DEMAND).pages())
-                .isEqualTo(size.all());
+                .isEqualTo(size.totalPages());
         for (Workload workload : Workload.values()) {
             int max = 0;
-            for (int program = 0; program < Size.PROGRAMS; program++) {
-                max = Math.max(max, workload.wanted(program, size));
+            for (int program = 0; program < WorkloadSize.PROGRAMS; program++) {
+                max = Math.max(max, workload.workingSetPages(program, size));
             }
             assertThat(max).isBetween(1, size.vmaPages());
         }

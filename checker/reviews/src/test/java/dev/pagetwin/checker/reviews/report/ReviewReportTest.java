@@ -9,7 +9,7 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explore.EndlessRetry;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.reviews.Answers;
+import dev.pagetwin.checker.reviews.ReviewAnswerer;
 import dev.pagetwin.checker.reviews.Concern;
 import dev.pagetwin.checker.reviews.Review;
 import java.io.IOException;
@@ -25,24 +25,24 @@ class ReviewReportTest {
                 .filter(concern -> concern.bug() != null && concern.bug().committed() != null)
                 .toList();
         List<Concern> answered = new ArrayList<>();
-        Answers answers =
-                new Answers(question -> fail("nothing may be searched"), () -> answered.size() >= committed.size());
-        List<Answers.Answer> series =
-                answers.answerAll(review, review.series(), (concern, answer) -> answered.add(concern));
+        ReviewAnswerer answers =
+                new ReviewAnswerer(question -> fail("nothing may be searched"), () -> answered.size() >= committed.size());
+        List<ReviewAnswerer.Answer> series =
+                answers.answerAll(review, review.postedSeries(), (concern, answer) -> answered.add(concern));
         assertThat(answered).startsWith(committed.toArray(Concern[]::new)).hasSameSizeAs(review.concerns());
         ReviewReport report = new ReviewReport(review, series, List.of(), List.of(), /* interrupted= */ true);
         assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
         assertThat(report.sentence()).isEqualTo("interrupted, with 4 of 13 questions about adi answered");
-        assertThat(ReviewReport.lines("Is it?", series.get(0), Colours.PLAIN))
+        assertThat(ReviewReport.answerLines("Is it?", series.get(0), Colours.PLAIN))
                 .containsExactly("  INCONCLUSIVE  Is it? (the review was interrupted)");
     }
 
     @Test
     void anUndecidedProgressCheckCompletesNoAnswer() throws IOException {
         ExplorationResult undecided = EndlessRetry.explore();
-        assertThat(new Answers(question -> undecided, Stop.NEVER)
+        assertThat(new ReviewAnswerer(question -> undecided, Stop.NEVER)
                         .checkAlternative(Review.ALL.get(0), Designs.reference(), answer -> {}))
                 .isNotEmpty()
-                .noneMatch(Answers.Answer::complete);
+                .noneMatch(ReviewAnswerer.Answer::isComplete);
     }
 }

@@ -28,7 +28,7 @@ final class CallList {
         if (rows.isEmpty()) {
             throw new BadInput("list calls: found '" + word + "', expected a part of a call's name");
         }
-        Catalog calls = Catalog.of(rows, CallList::callLines, CallJson::of);
+        Catalog calls = Catalog.ofItems(rows, CallList::callLines, CallJson::of);
         calls.lines().add("every call but setup also takes");
         Arg.COMMON.forEach(arg -> calls.lines().addAll(Wrap.words("  ", argumentLine(arg))));
         return calls;

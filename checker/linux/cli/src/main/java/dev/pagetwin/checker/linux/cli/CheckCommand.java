@@ -137,8 +137,8 @@ final class CheckCommand extends TargetCommand {
     }
 
     private int checkSource() {
-        reject("unless a kernel is booted", "--run", "--resume", "--strategy", "--fail-fast");
-        reject("with --source, whose files are only here", "--engine", "--master", "--conf");
+        rejectOptions("unless a kernel is booted", "--run", "--resume", "--strategy", "--fail-fast");
+        rejectOptions("with --source, whose files are only here", "--engine", "--master", "--conf");
         return reports.run(this, budgetOptions.budget(), seed == null ? 0 : seed, threads, out, context -> {
             SourceDesign design = target.sources().compileDesign();
             RandomCheck.Settings settings =

@@ -35,7 +35,7 @@ final class ColumnOptions {
         List<String> names = designs.names();
         Design compiled = sources.compiledInsteadOf(designs);
         if (names.isEmpty()) {
-            Design design = compiled == null ? designs.design() : compiled;
+            Design design = compiled == null ? designs.loadOrReference() : compiled;
             return List.of(new LitmusDesigns.DesignUnderTest(design.name(), design, comparison.of(design)));
         }
         List<LitmusDesigns.DesignUnderTest> columns = new ArrayList<>();

@@ -75,7 +75,7 @@ final class ConformCommand extends Command {
      */
     @Override
     public Integer call() {
-        Output.checkFile("--record", recording);
+        Output.checkWritableFile("--record", recording);
         if (recording != null && !names.isEmpty() && !names.contains(RECORDED)) {
             throw new BadInput("--record: needs " + RECORDED + ", not only " + String.join(", ", names));
         }
@@ -99,9 +99,9 @@ final class ConformCommand extends Command {
             print(report.stateLines());
         }
         if (!root().quiet()) {
-            print(report.lines(paint()));
+            print(report.lines(colours()));
         }
-        conclude(result.verdict(), result.text());
+        printVerdictLine(result.verdict(), result.text());
         return result.verdict().exitCode();
     }
 

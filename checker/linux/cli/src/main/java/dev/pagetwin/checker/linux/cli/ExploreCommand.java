@@ -109,8 +109,8 @@ final class ExploreCommand extends TargetCommand {
     }
 
     private int exploreSource() {
-        reject("unless a kernel is booted", "--state", "--checkpoint", "--resume");
-        reject("with --source, whose files are only here", "--engine", "--master", "--conf");
+        rejectOptions("unless a kernel is booted", "--state", "--checkpoint", "--resume");
+        rejectOptions("with --source, whose files are only here", "--engine", "--master", "--conf");
         search.checkWritable();
         int workers = threads == null ? Options.defaults().workers() : threads;
         int maxSteps = depth == null ? Question.ANY : depth;

@@ -49,7 +49,7 @@ final class KernelTestRunner implements TestRunner {
     private UserTests readAndValidate(List<Path> files) {
         UserTests read = target.readTests(files, settings.exhaustive);
         if (read.litmus().isEmpty()) {
-            command.reject("without a litmus test", "--design", "--source", "--include");
+            command.rejectOptions("without a litmus test", "--design", "--source", "--include");
         }
         validateOptions();
         return read;
@@ -59,7 +59,7 @@ final class KernelTestRunner implements TestRunner {
     public void prepareToWatch() {
         isWatching = true;
         validateOptions();
-        command.pollsStop();
+        command.stopGracefullyOnSignal();
         // Open the kernel now, so that a wrong --kernel ends the command. The context serves only that purpose.
         try (ProgressReporter progress = command.progressReporter("run")) {
             kernel.forRun(new RunContext(
@@ -71,15 +71,15 @@ final class KernelTestRunner implements TestRunner {
                     progress,
                     command.stop(),
                     Baseline.NONE,
-                    command.root().unwritten()::add));
+                    command.root().writeErrors()::add));
         }
     }
 
     private void validateOptions() {
         if (target.sources().treeToBuild() != null) {
-            command.reject("with --tree", "--design", "--classpath", "--strict");
+            command.rejectOptions("with --tree", "--design", "--classpath", "--strict");
         } else if (!columns.areNamed(target.sources())) {
-            command.reject("with --kernel", "--classpath", "--strict");
+            command.rejectOptions("with --kernel", "--classpath", "--strict");
         }
         target.rejectIgnoredOptions(command);
         target.acceptAnyCoverage(command);

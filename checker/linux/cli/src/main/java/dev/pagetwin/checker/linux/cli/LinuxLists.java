@@ -35,16 +35,16 @@ final class LinuxLists {
             // A rule that is also a property of the model is listed already.
             byName.putIfAbsent(rule.name(), new CheckedProperty(property, /* isCheckedInModel= */ false));
         }
-        return Catalog.of(List.copyOf(byName.values()), CheckedProperty::lines, CheckedProperty::json);
+        return Catalog.ofItems(List.copyOf(byName.values()), CheckedProperty::lines, CheckedProperty::json);
     }
 
     /** The promises of Linux's MTE ABI, each with how far it is checked, and after them the rules for page tables. */
     static Catalog promises() {
-        Catalog rules = Catalog.of(
+        Catalog rules = Catalog.ofItems(
                 RuleRow.ALL,
                 rule -> List.of(String.format("%-35s %s", rule.name(), rule.bug()), rule.sentence(), rule.inModel()),
                 RuleJson::of);
-        Catalog abi = Catalog.of(Promise.ALL, LinuxLists::promiseLines, PromiseJson::of);
+        Catalog abi = Catalog.ofItems(Promise.ALL, LinuxLists::promiseLines, PromiseJson::of);
         List<Object> json = new ArrayList<>(abi.json());
         json.addAll(rules.json());
         return new Catalog(
@@ -90,7 +90,7 @@ final class LinuxLists {
         List<BuildCache.Entry> entries = builds.list();
         return entries.isEmpty()
                 ? new Catalog(List.of("no build in " + builds.root()), List.of())
-                : Catalog.of(
+                : Catalog.ofItems(
                         entries,
                         entry -> List.of(
                                 entry.directory().toString(),

@@ -100,7 +100,7 @@ final class LinuxOptions {
         if (failUnder < 0 || failUnder > 100) {
             throw new BadInput("--fail-under: found " + failUnder + ", expected 0 to 100");
         }
-        Output.checkFile("--lcov", lcov);
+        Output.checkWritableFile("--lcov", lcov);
         DebugOptions debugOptions = debugOptions();
         // The options that a command needs to get the same kernel again.
         String replayOptions = KernelOptions.shellOption("--tree", tree)

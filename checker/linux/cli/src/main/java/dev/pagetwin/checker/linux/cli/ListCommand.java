@@ -64,11 +64,11 @@ final class ListCommand extends Command {
             throw new BadInput(word + ": has no effect with list " + list);
         }
         if (!list.equals("states") || !kernel.isKernelGiven()) {
-            reject("without list states --kernel", "--kernel", "--modules", "--append", "--set");
-            reject("without list states --kernel", "--mirror", "--allow-expired", "--no-sandbox");
+            rejectOptions("without list states --kernel", "--kernel", "--modules", "--append", "--set");
+            rejectOptions("without list states --kernel", "--mirror", "--allow-expired", "--no-sandbox");
         }
         if (!list.equals("kernels") && !kernel.isKernelGiven() && !list.equals("builds")) {
-            reject("with list " + list, "--cache");
+            rejectOptions("with list " + list, "--cache");
         }
         Catalog catalog = switch (list) {
             case "calls" -> CallList.calls(word);

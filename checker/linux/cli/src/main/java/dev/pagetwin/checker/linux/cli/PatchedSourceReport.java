@@ -88,7 +88,7 @@ final class PatchedSourceReport {
     private List<TestResult> ownResults(RunResult result) {
         List<TestResult> tests = new ArrayList<>();
         for (TestResult test : result.tests()) {
-            boolean searchWentOnPastIt = test.known();
+            boolean searchWentOnPastIt = test.isKnownFailure();
             if (!searchWentOnPastIt) {
                 tests.add(test.isNewFailure() ? withPrefixedSignature(test) : test);
             } else if (result.hasFailed() && acceptedSignatures.contains(prefixed(test.signature()))) {

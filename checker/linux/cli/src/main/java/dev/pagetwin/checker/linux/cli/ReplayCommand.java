@@ -83,8 +83,8 @@ final class ReplayCommand extends TargetCommand {
         List<Path> inputs = CexFiles.files(files);
         hasOneFile = inputs.size() == 1;
         if (target.bootsKernel()) {
-            reject("on a kernel, where every file is listed", "--verbose");
-            reject("without --source", "--out");
+            rejectOptions("on a kernel, where every file is listed", "--verbose");
+            rejectOptions("without --source", "--out");
             rejectStepFiles(inputs);
         }
         // Check a single counterexample now, before a kernel is built or C files are compiled for it.
@@ -119,17 +119,17 @@ final class ReplayCommand extends TargetCommand {
     /** Validates {@code --gdb} and its options for this number of input files, and returns the request. */
     private DebugRequest debugRequest(int inputs) {
         if (!target.bootsKernel()) {
-            reject("unless a kernel is booted", "--gdb");
+            rejectOptions("unless a kernel is booted", "--gdb");
         }
         if (!gdb) {
-            reject("without --gdb", "--before", "--debug-info");
+            rejectOptions("without --gdb", "--before", "--debug-info");
             return DebugRequest.NONE;
         }
         if (inputs != 1) {
             throw new BadInput("--gdb: takes one counterexample, not " + inputs);
         }
         if (target.sources().treeToBuild() == null) {
-            reject("unless --tree builds a kernel", "--debug-info");
+            rejectOptions("unless --tree builds a kernel", "--debug-info");
         }
         return new DebugRequest(new DebugRequest.Gdb(
                 before, debugInfo.stream().map(Path::normalize).toList(), line -> {

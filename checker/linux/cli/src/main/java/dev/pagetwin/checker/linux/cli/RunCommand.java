@@ -81,8 +81,8 @@ final class RunCommand extends TargetCommand {
     @Override
     public Integer call() {
         if (watch) {
-            reject("with --watch", "--bisect");
-            reject("with --watch, which cannot load a design again", "--source", "--classpath");
+            rejectOptions("with --watch", "--bisect");
+            rejectOptions("with --watch, which cannot load a design again", "--source", "--classpath");
         }
         try (TestRunner runner = runner()) {
             if (!watch) {
@@ -100,7 +100,7 @@ final class RunCommand extends TargetCommand {
                     this, target, columns, new KernelTestRunner.Settings(exhaustive, threads, out), reporter);
         }
         target.rejectIgnoredOptions(this);
-        reject("without a kernel", "--exhaustive", "--threads");
+        rejectOptions("without a kernel", "--exhaustive", "--threads");
         return new ModelTestRunner(target, columns, reporter);
     }
 

@@ -99,16 +99,16 @@ final class SetupCommand extends Command {
         }
         String configFile = kconfig;
         if (configFile != null) {
-            reject("with --kconfig", "--cache");
-            reject("with --kconfig", FETCH_OPTIONS);
+            rejectOptions("with --kconfig", "--cache");
+            rejectOptions("with --kconfig", FETCH_OPTIONS);
             return configFile.isEmpty() ? printNeededOptions() : printMissingOptions(configFile);
         }
         return download();
     }
 
     private int deleteBuilds() {
-        reject("with --clean", "--kconfig");
-        reject("with --clean", FETCH_OPTIONS);
+        rejectOptions("with --clean", "--kconfig");
+        rejectOptions("with --clean", FETCH_OPTIONS);
         BuildCache builds = new BuildCache(cacheOptions.cache().root());
         printLine("freed " + Directories.megabytes(builds.clean()) + " in "
                 + cacheOptions.cache().root());

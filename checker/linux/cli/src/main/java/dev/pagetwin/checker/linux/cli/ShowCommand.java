@@ -81,7 +81,7 @@ final class ShowCommand extends Command {
     @Override
     public Integer call() {
         if (outputs.serves()) {
-            reject("with --serve", "--c");
+            rejectOptions("with --serve", "--c");
             return outputs.serve(
                     this, selectedDesign(), design -> WholeCalls.opening(file, design, comparison.of(design)));
         }
@@ -91,7 +91,7 @@ final class ShowCommand extends Command {
         }
         CexFiles.Input input = CexFiles.input(given);
         StepShow steps = outputs.of(this);
-        Output.checkFile("--c", reproducerFile);
+        Output.checkWritableFile("--c", reproducerFile);
         KernelCex kernelCex = KernelMail.find(input.name(), input.bytes());
         return kernelCex == null ? showSteps(given, input, steps) : showCalls(kernelCex, steps);
     }
@@ -99,14 +99,14 @@ final class ShowCommand extends Command {
     /** The design that the options name, from C files or in Java; null if they name none. */
     private @Nullable Design selectedDesign() {
         Design compiled = sources.compiledInsteadOf(designs);
-        return compiled == null ? designs.selected() : compiled;
+        return compiled == null ? designs.loadIfSelected() : compiled;
     }
 
     /** Shows a counterexample of the model. If only a C program is wanted, its steps are not run. */
     private int showSteps(Path given, CexFiles.Input input, StepShow steps) {
         boolean onlyReproducer = reproducerFile != null && !outputs.writesFiles();
         if (onlyReproducer || !steps.usesDesign(input)) {
-            reject("with --json, --quiet or --c, which do not run the steps", DESIGN_OPTIONS);
+            rejectOptions("with --json, --quiet or --c, which do not run the steps", DESIGN_OPTIONS);
         }
         // Translate first, so that steps without a C translation are rejected before anything is printed.
         String source = reproducerFile == null ? "" : reproducerSource(input.steps());
@@ -114,17 +114,17 @@ final class ShowCommand extends Command {
             Design design = selectedDesign();
             steps.show(given, input, design, comparison.of(design));
         }
-        steps.write(reproducerFile, () -> source);
+        steps.writeIfRequested(reproducerFile, () -> source);
         return ExitCode.PASS;
     }
 
     /** Shows a counterexample of a kernel. Nothing is run, and {@code writer} only writes the output files. */
     private int showCalls(KernelCex cex, StepShow writer) {
         String mode = "on a counterexample of system calls";
-        reject(mode, "--itf");
-        reject(mode, DESIGN_OPTIONS);
-        writer.write(outputs.html(), () -> KernelCexPage.html(cex));
-        writer.write(reproducerFile, () -> CReproducer.of(cex));
+        rejectOptions(mode, "--itf");
+        rejectOptions(mode, DESIGN_OPTIONS);
+        writer.writeIfRequested(outputs.html(), () -> KernelCexPage.html(cex));
+        writer.writeIfRequested(reproducerFile, () -> CReproducer.of(cex));
         if (outputs.json()) {
             printJson(KernelCexJson.of(cex));
         } else if (outputs.html() == null && reproducerFile == null) {

@@ -31,7 +31,7 @@ final class ShrinkCommand extends TargetCommand {
     @Override
     public Integer call() {
         target.chooseTarget(this, "--exhaustive");
-        reject("with shrink", "--lcov", "--fail-under", "--no-functional-change");
+        rejectOptions("with shrink", "--lcov", "--fail-under", "--no-functional-change");
         Path input = shrinking.input(this);
         target.validateCounterexample(input);
         return shrinking.run(this, input, this::open);

@@ -89,8 +89,8 @@ final class SourceOptions {
      */
     @Nullable
     Design compiledInsteadOf(DesignOptions javaDesigns) {
-        if (hasFiles() && javaDesigns.given()) {
-            throw new BadInput("--source with " + javaDesigns.option() + ": expected one of them");
+        if (hasFiles() && javaDesigns.isGiven()) {
+            throw new BadInput("--source with " + javaDesigns.givenOptionName() + ": expected one of them");
         }
         if (hasFiles()) {
             return compileDesign();

@@ -143,7 +143,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
     private static List<String> changedHeadersWithStubs(KernelSource source, Series series, Path baseDirectory) {
         Path file = baseDirectory.resolve(source.path());
         // The text of the file before and after the series, to search for #include lines.
-        String code = (Files.exists(file) ? Directories.text(file) : "")
+        String code = (Files.exists(file) ? Directories.readLatin1(file) : "")
                 + series.changes().stream()
                         .filter(change -> change.path().equals(source.path()))
                         .map(Series.FileChange::after)
@@ -202,7 +202,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         List<TestResult> tests = result.tests().stream()
                 .map(test -> test.withName(name).withSignature(test.signature(), name + ": " + test.message()))
                 .toList();
-        if (tests.stream().anyMatch(context::fails)) {
+        if (tests.stream().anyMatch(context::failsRun)) {
             return new RunResult(
                     tests, List.of(file + " fails; replay that with pagetwin linux replay FILE.cex" + replayOptions));
         }

@@ -44,7 +44,7 @@ final class StateList {
 
     /** Lists each value with its meaning, and the other values that it needs. */
     static Catalog constraints() {
-        return Catalog.of(
+        return Catalog.ofItems(
                 Dimension.VALUES,
                 StateList::linesOf,
                 value -> new ValueJson(value.toString(), value.meaning(), isDefault(value), constraintLines(value)));

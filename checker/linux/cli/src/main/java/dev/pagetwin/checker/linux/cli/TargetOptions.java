@@ -69,11 +69,11 @@ final class TargetOptions {
             sources.useTree(Path.of("."));
         }
         if (kernel.isKernelGiven()) {
-            command.reject("with --kernel", "--source", "--tree", "--patch");
+            command.rejectOptions("with --kernel", "--source", "--tree", "--patch");
         }
         if (bootsKernel()) {
-            command.reject("without --source", "--strict", "--include");
-            command.reject("without --source", onlyForSource);
+            command.rejectOptions("without --source", "--strict", "--include");
+            command.rejectOptions("without --source", onlyForSource);
         }
         rejectIgnoredOptions(command);
     }
@@ -81,12 +81,12 @@ final class TargetOptions {
     /** Rejects each option that the chosen target would ignore. */
     void rejectIgnoredOptions(Command command) {
         if (!kernel.isKernelGiven()) {
-            command.reject("without --kernel", "--modules");
+            command.rejectOptions("without --kernel", "--modules");
         } else if (!sources.hasFiles()) {
-            command.reject("with --kernel", "--tree", "--patch");
+            command.rejectOptions("with --kernel", "--tree", "--patch");
         }
         if (!bootsKernel()) {
-            command.reject(
+            command.rejectOptions(
                     "unless a kernel is booted",
                     "--cache",
                     "--append",
@@ -96,7 +96,7 @@ final class TargetOptions {
                     "--no-sandbox");
         }
         if (sources.treeToBuild() == null) {
-            command.reject("unless --tree builds a kernel", LinuxOptions.OPTIONS);
+            command.rejectOptions("unless --tree builds a kernel", LinuxOptions.OPTIONS);
         }
     }
 

@@ -222,7 +222,7 @@ class CheckLinuxTest {
     }
 
     private List<Path> written() {
-        return Directories.files(directory.resolve("new")).stream()
+        return Directories.filesBelow(directory.resolve("new")).stream()
                 .filter(file -> file.toString().endsWith(".cex"))
                 .toList();
     }
@@ -575,7 +575,7 @@ class CheckLinuxTest {
                 .contains("with one call added, dropped or moved", "may be a security bug")
                 .doesNotContain("mremap mm", "reproducer");
         assertThat(directory.resolve("sarif")).content().doesNotContain("mremap mm");
-        assertThat(Directories.files(directory.resolve("new")))
+        assertThat(Directories.filesBelow(directory.resolve("new")))
                 .isNotEmpty()
                 .allSatisfy(file -> assertThat(file).content().doesNotContain("mremap mm"));
     }

@@ -75,7 +75,7 @@ class FailureOutputsTest {
                 format);
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
         Map<String, String> outputs = new TreeMap<>(Map.of("terminal", result.out() + result.err()));
-        for (Path file : Directories.files(out)) {
+        for (Path file : Directories.filesBelow(out)) {
             // The HTML report has the diff, and a fake bug spells out its calls.
             outputs.put(
                     out.relativize(file).toString().replaceFirst("[\\w-]+-\\p{XDigit}{8}", "failure"),

@@ -143,7 +143,7 @@ class FeatureSeriesTest {
     void aBugBehindAKnobFailsAndReplaysWithSet() throws IOException {
         CliRun result = checkSysctl("warning eager_bug on mmap map=shared", "--set=" + KNOB + "=1");
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
-        Path cex = Directories.files(directory.resolve("new")).stream()
+        Path cex = Directories.filesBelow(directory.resolve("new")).stream()
                 .filter(file -> file.toString().endsWith(".cex"))
                 .findFirst()
                 .orElseThrow();

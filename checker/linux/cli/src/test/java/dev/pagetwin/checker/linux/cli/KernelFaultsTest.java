@@ -81,7 +81,7 @@ class KernelFaultsTest {
     }
 
     private List<Path> privateFiles() {
-        return Directories.files(cache.resolve("private"));
+        return Directories.filesBelow(cache.resolve("private"));
     }
 
     private static void inconclusive(CliRun result, String reason) {
@@ -199,7 +199,7 @@ class KernelFaultsTest {
         assertThat(result.out())
                 .contains("security@kernel.org", file.toString())
                 .doesNotContain("mmap");
-        assertThat(Directories.files(out))
+        assertThat(Directories.filesBelow(out))
                 .hasSize(5)
                 .allSatisfy(report -> assertThat(report)
                         .content()

@@ -152,7 +152,7 @@ class KernelFilesTest {
                 broken,
                 broken.replace(
                         "__flush_tlb_range(&vma", "if (!system_supports_bbml2_noabort()) __flush_tlb_range(&vma"));
-        assertThat(result.tests()).anyMatch(TestResult::known).noneMatch(TestResult::isNewFailure);
+        assertThat(result.tests()).anyMatch(TestResult::isKnownFailure).noneMatch(TestResult::isNewFailure);
         assertThat(result.summary()).contains("contpte_convert ran with and without BBML2_NOABORT");
         assertThat(out).isEmptyDirectory();
     }

@@ -31,8 +31,8 @@ public record Clang(Path clang, Path linker) {
      */
     public static Clang find() throws SourceException {
         for (String version : VERSION_SUFFIXES) {
-            Path clang = Subprocess.onPath("clang" + version);
-            Path linker = Subprocess.onPath("wasm-ld" + version);
+            Path clang = Subprocess.findOnPath("clang" + version);
+            Path linker = Subprocess.findOnPath("wasm-ld" + version);
             // A program without a version suffix may be too old, so it is asked for its version.
             if (clang != null && linker != null && (!version.isEmpty() || isSupported(clang))) {
                 return new Clang(clang, linker);

@@ -24,7 +24,7 @@ public final class StockBaselines {
     /** The baselines of all series. */
     public static List<Path> all() {
         Path directory = LinuxCounterexamples.directory().resolve("known");
-        return Files.isDirectory(directory) ? Directories.files(directory) : List.of();
+        return Files.isDirectory(directory) ? Directories.filesBelow(directory) : List.of();
     }
 
     /** The baselines of a kernel's stable series, also those whose bugs it may have fixed. */

@@ -70,7 +70,7 @@ public final class GuestLimitNotes {
             return;
         }
         String parts = unreadable.stream()
-                .map(Output::lower)
+                .map(Output::lowerCaseName)
                 .collect(Collectors.joining(" and "))
                 .replace('_', ' ');
         String firstMissingName = layout.missing(unreadable.get(0)).get(0);

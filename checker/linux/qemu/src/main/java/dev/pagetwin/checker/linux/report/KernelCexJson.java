@@ -64,8 +64,8 @@ public record KernelCexJson(
         static FailureJson of(Failure failure) {
             Violation.Mismatch mismatch = failure.mismatch();
             return new FailureJson(
-                    Output.lower(failure.source()),
-                    Output.lower(failure.kind()),
+                    Output.lowerCaseName(failure.source()),
+                    Output.lowerCaseName(failure.kind()),
                     failure.title(),
                     failure.call(),
                     failure.message(),
@@ -77,7 +77,7 @@ public record KernelCexJson(
     record MismatchJson(String kind, int page, int granule, long found, List<Long> allowed) {
         static MismatchJson of(Violation.Mismatch value) {
             return new MismatchJson(
-                    Output.lower(value.kind()), value.page(), value.granule(), value.found(), value.allowed());
+                    Output.lowerCaseName(value.kind()), value.page(), value.granule(), value.found(), value.allowed());
         }
     }
 }

@@ -174,7 +174,7 @@ public record KernelReport(
     private String fileText() {
         List<String> lines = new ArrayList<>(List.of(Output.oneLine(verdict() + ": " + KernelConclusion.of(this)), ""));
         for (TestResult test : failedAndInconclusiveTests()) {
-            lines.addAll(RunReport.lines(test, Colours.PLAIN));
+            lines.addAll(RunReport.testLines(test, Colours.PLAIN));
             lines.add("");
         }
         lines.addAll(completeLines());

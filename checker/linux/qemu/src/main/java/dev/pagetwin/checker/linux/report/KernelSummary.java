@@ -94,7 +94,7 @@ public final class KernelSummary {
     public void addWithDetails(TestResult test) {
         add(test);
         if (test.verdict() == Verdict.PASS || test.verdict() == Verdict.SKIP) {
-            note(Topic.OUTPUT, String.join("\n", RunReport.lines(test, Colours.PLAIN)) + "\n\n");
+            note(Topic.OUTPUT, String.join("\n", RunReport.testLines(test, Colours.PLAIN)) + "\n\n");
         }
     }
 
@@ -338,7 +338,7 @@ public final class KernelSummary {
         if (!accepted.isEmpty()) {
             caveats.add(accepted.size() + " accepted by --baseline");
         }
-        RunResult afterBaseline = context.baseline().apply(new RunResult(results, List.of()));
+        RunResult afterBaseline = context.baseline().markKnownFailures(new RunResult(results, List.of()));
         boolean interrupted = context.stop().shouldStop();
         // An interrupted run must not pass.
         List<TestResult> finalResults = (interrupted ? afterBaseline.interrupted() : afterBaseline).tests();

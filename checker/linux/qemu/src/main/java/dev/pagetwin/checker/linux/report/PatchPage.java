@@ -76,13 +76,13 @@ public record PatchPage(
         model.put("others", collapsed);
         model.put("otherCount", collapsed.size());
         model.put("header", header);
-        model.put("sections", RunPage.parts(tables));
+        model.put("sections", RunPage.templateVariables(tables));
         model.put("changes", changes.stream().map(PatchPage::testEntry).toList());
         model.put("changeCount", changes.size());
         model.put("summary", summary);
         model.put("complete", complete);
         model.put("coverage", coverage.hunks().isEmpty() ? "" : coverage.summary());
-        model.put("matrix", data == null ? "" : Templates.data(data));
+        model.put("matrix", data == null ? "" : Templates.jsonForScript(data));
         model.put("hunks", coverage.hunks().stream().map(PatchPage::hunkEntry).toList());
         model.put("files", files());
         return Templates.page(PatchPage.class, "patch", model, data == null ? "" : "matrix.js");
@@ -103,7 +103,7 @@ public record PatchPage(
                 test.verdict() == Verdict.PASS ? test.message() : test.text(),
                 !test.detail().isEmpty(),
                 test.detail().lines().map(DiffListing::expandTabs).toList(),
-                test.html() == null ? "" : RunReport.page(test),
+                test.html() == null ? "" : RunReport.pageFileName(test),
                 file == null ? "" : Directories.name(file));
     }
 

@@ -64,7 +64,7 @@ record SearchJson(
             Behaviour.Difference difference = change.difference();
             return new ChangeJson(
                     change.signature(),
-                    Output.lower(difference.observable().category()),
+                    Output.lowerCaseName(difference.observable().category()),
                     difference.observable().toString(),
                     difference.now(),
                     difference.was(),

@@ -82,6 +82,6 @@ public enum Topic {
     FILE;
 
     public String label() {
-        return Output.lower(this).replace('_', ' ');
+        return Output.lowerCaseName(this).replace('_', ' ');
     }
 }

@@ -54,13 +54,13 @@ final class VmaChanges {
     private static String attributes(Vma vma) {
         StringJoiner text = new StringJoiner(" ");
         text.add((vma.has(Vma.Flag.READ) ? "r" : "-") + (vma.has(Vma.Flag.WRITE) ? "w" : "-"));
-        text.add(Output.lower(vma.backing()));
+        text.add(Output.lowerCaseName(vma.backing()));
         if (vma.fileBacked()) {
             text.add("off=" + vma.offset());
         }
         for (Vma.Flag flag : Vma.Flag.values()) {
             if (vma.has(flag) && flag != Vma.Flag.READ && flag != Vma.Flag.WRITE) {
-                text.add(Output.lower(flag));
+                text.add(Output.lowerCaseName(flag));
             }
         }
         return text.toString();

@@ -124,12 +124,12 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         for (ProgramJudgement.Problem problem : judgement.problems()) {
             TestResult test = VerdictTable.judge(new ProgramProblem(name, problem, judgement, isSelftestOfBase, knownSignatures));
             // With a base, a known problem gets no result, only a note in the summary.
-            if (!test.known() || judgement.onBase() == null) {
+            if (!test.isKnownFailure() || judgement.onBase() == null) {
                 tests.add(test);
             }
         }
         ProgramEnd end = new ProgramEnd(name, judgement.run());
-        boolean allExcused = tests.stream().allMatch(test -> test.known() || accepted.accepts(test.signature()));
+        boolean allExcused = tests.stream().allMatch(test -> test.isKnownFailure() || accepted.accepts(test.signature()));
         boolean cutShortByExcusedFailure = allExcused && !judgement.run().hasEnded();
         if (tests.isEmpty() || end.reachedLimit() || cutShortByExcusedFailure) {
             tests.add(VerdictTable.judge(end));

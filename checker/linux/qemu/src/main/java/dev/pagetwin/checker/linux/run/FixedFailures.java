@@ -20,7 +20,7 @@ record FixedFailures(KernelRun run) {
     /** Adds the confirmed fixes to the summary. Does nothing if the run has failed or was interrupted. */
     void report(List<Finding> baseFailures) {
         RunContext context = run.context();
-        boolean hasFailed = !run.regressions().isEmpty() || run.summary().tests().stream().anyMatch(context::fails);
+        boolean hasFailed = !run.regressions().isEmpty() || run.summary().tests().stream().anyMatch(context::failsRun);
         if (hasFailed || context.stop().shouldStop()) {
             return;
         }

@@ -115,7 +115,7 @@ public final class KernelBoot {
                 .filter(ExecutorError::isMissingFile)
                 .forEach(error -> summary.note(
                         Topic.SKIPPED, "the executor's " + error.request() + ": only the base has that file"));
-        return context.fails(VerdictTable.judge(regression));
+        return context.failsRun(VerdictTable.judge(regression));
     }
 
     /**

@@ -150,7 +150,7 @@ public final class KernelReplay {
                 test = test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail());
             }
             run.addBugResult(bug, new FailurePages(run).withPageStates(test, bug));
-            if (context.fails(test)) {
+            if (context.failsRun(test)) {
                 return bug.finding();
             }
         }

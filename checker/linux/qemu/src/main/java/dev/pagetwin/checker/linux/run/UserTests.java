@@ -116,7 +116,7 @@ public record UserTests(
             new LitmusRun(run, treeContext, debugger, litmus.get(i)).run(exhaustive, progressShare / testsLeft);
         }
         if (treeContext != null && !compiled.isEmpty()) {
-            String config = Directories.text(treeContext.kernels().patched().config());
+            String config = Directories.readLatin1(treeContext.kernels().patched().config());
             ProgramReport.addressSpaceLimit(config)
                     .ifPresent(note -> run.summary().note(Topic.NOTE, note));
         }
@@ -132,7 +132,7 @@ public record UserTests(
      */
     public void runThenSearch(KernelRun run, @Nullable TreeContext treeContext, Runnable search) {
         run(run, treeContext, SHARE_BEFORE_SEARCH);
-        if (run.target().failFast() && run.summary().tests().stream().anyMatch(run.context()::fails)) {
+        if (run.target().failFast() && run.summary().tests().stream().anyMatch(run.context()::failsRun)) {
             run.summary().note(Topic.SKIPPED, "the search, because of --fail-fast");
         } else {
             search.run();

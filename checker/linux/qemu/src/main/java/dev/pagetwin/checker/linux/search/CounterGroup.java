@@ -37,6 +37,6 @@ public enum CounterGroup {
 
     /** The name of a member's counter in a report, such as {@code call mmap}. */
     String label(String member) {
-        return Output.lower(this).replace('_', ' ') + " " + member;
+        return Output.lowerCaseName(this).replace('_', ' ') + " " + member;
     }
 }

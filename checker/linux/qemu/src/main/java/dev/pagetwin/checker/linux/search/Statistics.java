@@ -80,7 +80,7 @@ public final class Statistics {
             add(CounterGroup.MONITOR, rule.title(), checks.reached(rule));
         }
         for (Exemption exemption : Exemption.values()) {
-            add(CounterGroup.EXEMPTION, Output.lower(exemption), checks.exempted(exemption));
+            add(CounterGroup.EXEMPTION, Output.lowerCaseName(exemption), checks.exempted(exemption));
         }
         addDetours(outcome.program().calls(), outcome.trace());
     }

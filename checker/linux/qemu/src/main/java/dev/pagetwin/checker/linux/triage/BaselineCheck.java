@@ -48,7 +48,7 @@ public final class BaselineCheck {
         List<String> known = knownPrerequisites();
         for (String prerequisite : prerequisites.split(", ")) {
             if (!known.contains(prerequisite)) {
-                String similar = Suggestion.of(prerequisite, known);
+                String similar = Suggestion.closestName(prerequisite, known);
                 throw new IllegalArgumentException("found '" + Output.oneLine(prerequisite)
                         + "', expected a prerequisite such as " + (similar == null ? "fork or large-folios" : similar));
             }

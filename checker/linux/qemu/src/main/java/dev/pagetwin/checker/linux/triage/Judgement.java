@@ -61,7 +61,7 @@ public sealed interface Judgement {
 
         /** The name in reports, such as {@code same-on-base}. */
         public String id() {
-            return Output.lower(this).replace('_', '-');
+            return Output.lowerCaseName(this).replace('_', '-');
         }
 
         /** The name and the meaning. */

@@ -94,10 +94,10 @@ class PatchVerdictTest {
         InterimFiles files = new InterimFiles(failures());
         Bug bug = new Bug(crash().signature(), new Judgement.New(crash()), 1, false);
         files.found(bug);
-        assertThat(Directories.files(temp.resolve("out"))).hasSize(1);
+        assertThat(Directories.filesBelow(temp.resolve("out"))).hasSize(1);
         Path written = failures().resultWithCounterexample(bug).counterexample();
         files.deleteAndReturnRemaining(true);
-        assertThat(Directories.files(temp.resolve("out"))).containsExactly(written);
+        assertThat(Directories.filesBelow(temp.resolve("out"))).containsExactly(written);
     }
 
     @Test

@@ -32,7 +32,7 @@ class BaselineCheckTest {
 
     @Test
     void theCommittedBaselinesAreValid() {
-        assertThat(Directories.files(LinuxCounterexamples.directory().resolve("known")))
+        assertThat(Directories.filesBelow(LinuxCounterexamples.directory().resolve("known")))
                 .isNotEmpty()
                 .allSatisfy(file ->
                         assertThat(Baseline.read(file, BaselineCheck::check)).isEqualTo(Baseline.read(file)));

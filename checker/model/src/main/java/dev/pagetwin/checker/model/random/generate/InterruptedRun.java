@@ -137,7 +137,7 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
 
     /** All runs in a situation: one for each start state and each distinct victim that has more than one step. */
     private static List<InterruptedRun> runsIn(Situation situation, Design design, int historyLength) {
-        String name = "races-" + Output.lower(situation.memory()).replace('_', '-');
+        String name = "races-" + Output.lowerCaseName(situation.memory()).replace('_', '-');
         // Preset.MORE lists all optional groups of operations, and the empty set disables none of them.
         Preset withAllOperations = new Preset(name, "short interruptions", situation.bounds(), Preset.MORE, Set.of());
         // Apply the design's own settings for when tags are saved and zeroed.

@@ -125,7 +125,7 @@ public enum SuitePart {
 
     /** The part's name in reports, such as "bulk calls". */
     public String text() {
-        return Output.lower(this).replace('_', ' ');
+        return Output.lowerCaseName(this).replace('_', ' ');
     }
 
     private static void coreMm(SuiteRuns runs) {

@@ -117,7 +117,7 @@ public final class CexPage {
         model.put("excerpts", sources.readExcerpts());
         boolean recordsHookCalls = design != null && design.probe().tracesCalls();
         model.put("hasHooks", recordsHookCalls);
-        model.put("data", Templates.data(StateData.of(recording)));
+        model.put("data", Templates.jsonForScript(StateData.of(recording)));
         return Templates.page(CexPage.class, "cex", model, "cex.js", "cex.css");
     }
 

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.cli.serve;
 
-import dev.pagetwin.checker.cli.serve.Surroundings;
+import dev.pagetwin.checker.cli.serve.SelectedPage;
 import dev.pagetwin.checker.litmus.AnyCalls;
 import dev.pagetwin.checker.litmus.plan.CallPlans;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -42,7 +42,7 @@ final class OfferedCalls {
      * Returns the suggested calls of one type for a process. Each form is offered for the selected memory page, and
      * again for its whole folio. Forms that the model cannot run are left out.
      */
-    static List<WholeCall> of(CallType type, MmId mm, Surroundings near) {
+    static List<WholeCall> of(CallType type, MmId mm, SelectedPage near) {
         if (NOT_OFFERED.contains(type) || !isModelled(Call.of(type))) {
             return List.of();
         }
@@ -79,11 +79,11 @@ final class OfferedCalls {
         return type == CallType.MMAP ? !form.has(Arg.MTE) : form.equals(Call.of(type));
     }
 
-    private static Call onSelectedPage(Call form, MmId mm, Surroundings near) {
-        int unmappedAddress = near.hole().index();
+    private static Call onSelectedPage(Call form, MmId mm, SelectedPage near) {
+        int unmappedAddress = near.unmappedAddress().index();
         return form.with(Arg.MM, mm.index())
                 .with(Arg.VA, near.va().index())
-                .with(Arg.CHILD, near.child().index())
+                .with(Arg.CHILD, near.nextChild().index())
                 .with(Arg.TO, unmappedAddress)
                 .with(Arg.TAG, 1)
                 .with(Arg.DATA, 1);

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.cli.serve;
 
 import dev.pagetwin.checker.cli.serve.Moves;
-import dev.pagetwin.checker.cli.serve.Surroundings;
+import dev.pagetwin.checker.cli.serve.SelectedPage;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.plan.CallPlans;
@@ -55,12 +55,12 @@ record WholeCall(Call call) implements Moves.Move {
      * Parses a line that the user has typed. Missing processes and addresses are taken from {@code near}, which
      * describes the memory page that the user has selected.
      */
-    static WholeCall parse(String line, Surroundings near) {
+    static WholeCall parse(String line, SelectedPage near) {
         List<String> arguments = CallType.named(firstWord(line)).args().stream()
                 .map(Arg::text)
                 .toList();
         // Add each of these four arguments that the call takes and the user has left out.
-        String complete = near.complete(line, arguments, "mm", "va", "child", "to");
+        String complete = near.appendDefaultArguments(line, arguments, "mm", "va", "child", "to");
         try {
             return new WholeCall(
                     Call.parse(VALUE_IN_STEP_NOTATION.matcher(complete).replaceAll(value -> inDecimal(value.group()))));
@@ -100,7 +100,7 @@ record WholeCall(Call call) implements Moves.Move {
     }
 
     @Override
-    public void makeIn(LiveRun run) {
+    public void runOn(LiveRun run) {
         Machine start = run.machine();
         CallInProgress running = begin(start);
         PlanMove lastMove = running.finishIn(run);

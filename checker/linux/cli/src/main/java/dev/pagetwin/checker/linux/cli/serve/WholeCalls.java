@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.cli.serve;
 
 import dev.pagetwin.checker.cli.serve.Moves;
-import dev.pagetwin.checker.cli.serve.Opening;
-import dev.pagetwin.checker.cli.serve.Surroundings;
+import dev.pagetwin.checker.cli.serve.ServedModel;
+import dev.pagetwin.checker.cli.serve.SelectedPage;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.litmus.Litmus;
@@ -31,20 +31,20 @@ public final class WholeCalls implements Moves {
     private WholeCalls() {}
 
     /**
-     * Like {@link Opening#of}, but the page takes whole calls, and the file may be a litmus test.
+     * Like {@link ServedModel#openFile}, but the page takes whole calls, and the file may be a litmus test.
      *
      * @throws BadInput if the file is malformed, or does not suit the design
      * @throws Unsupported if the run is too long for a page, or the model lacks a call of the test
      */
-    public static Opening opening(@Nullable Path file, @Nullable Design selected, Compare compare) {
+    public static ServedModel opening(@Nullable Path file, @Nullable Design selected, Compare compare) {
         if (file == null || !file.toString().endsWith(Litmus.EXTENSION)) {
-            return Opening.of(file, selected, compare).with(new WholeCalls());
+            return ServedModel.openFile(file, selected, compare).withMoves(new WholeCalls());
         }
         Design design = selected == null ? Designs.reference() : selected;
         Litmus test = LitmusFiles.read(CexFiles.named(file)).forPageSize(DesignColumn.PAGE_SIZE);
         Litmus.Case first = test.cases().get(0);
         SizedRun run = new CaseRunner(design, compare).example(test, first.withProgram(first.withoutReadBack()));
-        return Opening.ofRun(run, design, compare).with(new WholeCalls());
+        return ServedModel.openRun(run, design, compare).withMoves(new WholeCalls());
     }
 
     @Override
@@ -53,12 +53,12 @@ public final class WholeCalls implements Moves {
     }
 
     @Override
-    public @Nullable Move parse(String line, Surroundings near) {
+    public @Nullable Move parse(String line, SelectedPage near) {
         return WholeCall.isCall(line) ? WholeCall.parse(line, near) : null;
     }
 
     @Override
-    public List<Move> offered(MmId mm, Surroundings near) {
+    public List<Move> movesToOffer(MmId mm, SelectedPage near) {
         List<Move> calls = new ArrayList<>();
         for (CallType type : CallType.values()) {
             calls.addAll(OfferedCalls.of(type, mm, near));
@@ -67,11 +67,11 @@ public final class WholeCalls implements Moves {
     }
 
     @Override
-    public List<Move> searched(Surroundings near) {
+    public List<Move> movesToSearch(SelectedPage near) {
         List<Move> calls = new ArrayList<>();
-        for (Va va : near.addresses()) {
+        for (Va va : near.nearbyAddresses()) {
             for (MmId mm : near.machine().mms().keys()) {
-                calls.addAll(offered(mm, new Surroundings(near.machine(), mm, va)));
+                calls.addAll(movesToOffer(mm, new SelectedPage(near.machine(), mm, va)));
             }
         }
         return calls.stream().distinct().toList();

@@ -51,7 +51,7 @@ final class TreeWatch implements AutoCloseable {
         if (Files.isRegularFile(git)) {
             // In a worktree, .git is a file that names the real directory.
             git = tree.resolve(
-                    Directories.text(git).replaceFirst("^gitdir:", "").strip());
+                    Directories.readLatin1(git).replaceFirst("^gitdir:", "").strip());
         }
         return Files.isDirectory(git) ? List.of(git.resolve("HEAD"), git.resolve("logs/HEAD")) : List.of();
     }

@@ -62,7 +62,7 @@ public final class Watch {
         inputs.tests().forEach(Watch::rejectStream);
         inputs.kernelFiles().forEach(Watch::rejectStream);
         // From now on, Ctrl-C only sets command.stop(), which the loop below polls.
-        command.pollsStop();
+        command.stopGracefullyOnSignal();
         try (Saves saves = new Saves(inputs)) {
             saves.start();
             run(inputs.tests(), saves.tests());
@@ -120,7 +120,7 @@ public final class Watch {
      */
     private void run(List<Path> arguments, List<Path> tests) {
         // The program's list of errors in writing output files, which it would otherwise print only at exit.
-        List<String> errors = command.root().unwritten();
+        List<String> errors = command.root().writeErrors();
         try {
             int code = runTests.applyAsInt(arguments);
             exitCode = errors.isEmpty() ? code : ExitCode.BAD_INPUT;

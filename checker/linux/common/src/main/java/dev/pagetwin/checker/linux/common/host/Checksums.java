@@ -30,7 +30,7 @@ public final class Checksums {
         Path list = list(path);
         Files.deleteIfExists(list);
         List<String> lines = new ArrayList<>();
-        for (Path file : Files.isDirectory(path) ? Directories.files(path) : List.of(path)) {
+        for (Path file : Files.isDirectory(path) ? Directories.filesBelow(path) : List.of(path)) {
             lines.add(of(file) + " " + Directories.parent(list).relativize(file.toAbsolutePath()));
         }
         lines.add(END);

@@ -58,7 +58,7 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
             if (mapping.slot() == GuestState.NO_SLOT && frame.pfn() == mapping.pfn()) {
                 Stream.of(GuestState.Flag.values())
                         .filter(frame::is)
-                        .forEach(flag -> facts.add("page " + Output.lower(flag)));
+                        .forEach(flag -> facts.add("page " + Output.lowerCaseName(flag)));
                 swapEntry = frame.slot();
             }
         }

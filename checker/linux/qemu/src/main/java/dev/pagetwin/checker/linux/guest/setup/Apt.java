@@ -80,7 +80,7 @@ final class Apt {
     static String hostArchitecture(Path scratch) {
         return new Subprocess("dpkg", "--print-architecture")
                 .run(scratch, Duration.ofMinutes(1))
-                .orThrow("dpkg --print-architecture: ")
+                .outputOrThrow("dpkg --print-architecture: ")
                 .strip();
     }
 
@@ -123,7 +123,7 @@ final class Apt {
      */
     private List<Path> download(List<String> versions, Path to) {
         Subprocess.Result result = runApt("apt-get -q download", versions, to);
-        List<Path> packages = Directories.files(to);
+        List<Path> packages = Directories.filesBelow(to);
         if (!result.succeeded() || packages.size() < versions.size()) {
             throw notFetched(result.errorLine());
         }
@@ -135,7 +135,7 @@ final class Apt {
         for (Path archive : packages) {
             new Subprocess("dpkg-deb", "-x", archive.toString(), to.toString())
                     .run(scratch, Duration.ofMinutes(5))
-                    .orThrow(Directories.name(archive) + ": cannot be unpacked, ");
+                    .outputOrThrow(Directories.name(archive) + ": cannot be unpacked, ");
         }
     }
 
@@ -143,7 +143,7 @@ final class Apt {
     List<PackageVersion> withDependencies(List<String> names) {
         fetchPackageListsOnce();
         Subprocess.Result plan = runApt("apt-get -q -s --no-install-recommends install", names, directory);
-        return AptOutput.installedPackages(plan.orThrow(suite.word() + ": "));
+        return AptOutput.installedPackages(plan.outputOrThrow(suite.word() + ": "));
     }
 
     /**
@@ -210,8 +210,8 @@ final class Apt {
         List<String> words = new ArrayList<>(List.of(command.split(" ")));
         words.addAll(packages);
         return new Subprocess(words)
-                .with("APT_CONFIG", directory.resolve("apt.conf").toString())
-                .in(workingDirectory)
+                .withEnvironment("APT_CONFIG", directory.resolve("apt.conf").toString())
+                .inDirectory(workingDirectory)
                 .run(directory.resolve("log"), TIMEOUT);
     }
 

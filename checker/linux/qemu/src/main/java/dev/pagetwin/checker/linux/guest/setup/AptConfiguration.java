@@ -35,7 +35,7 @@ record AptConfiguration(Path directory, Suite suite, String architecture, Mirror
                     suite.lines(mirror.sites(sharedDirectory()), keyring(), architecture));
             Files.write(directory.resolve("apt.conf"), settings());
         } catch (IOException e) {
-            throw Directories.failed(directory, e);
+            throw Directories.cannotWrite(directory, e);
         }
     }
 

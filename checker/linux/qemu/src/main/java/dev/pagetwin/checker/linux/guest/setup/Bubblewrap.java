@@ -47,10 +47,10 @@ final class Bubblewrap {
             Path input = Files.createDirectory(directory.resolve("input"));
             String script = "echo >../input/marker; echo >../marker; echo >marker";
             new Subprocess(sandbox.reading(input).writing(own).wrap(List.of("sh", "-c", script)))
-                    .in(own)
+                    .inDirectory(own)
                     .run(scratch, Duration.ofMinutes(1))
-                    .orThrow(program + ": ");
-            if (!Directories.files(directory).equals(List.of(own.resolve("marker")))) {
+                    .outputOrThrow(program + ": ");
+            if (!Directories.filesBelow(directory).equals(List.of(own.resolve("marker")))) {
                 throw new SetupException(program + ": does not confine writes");
             }
         });
@@ -62,7 +62,7 @@ final class Bubblewrap {
         try {
             Directories.delete(directory);
         } catch (IOException e) {
-            throw Directories.failed(directory, e);
+            throw Directories.cannotWrite(directory, e);
         }
     }
 

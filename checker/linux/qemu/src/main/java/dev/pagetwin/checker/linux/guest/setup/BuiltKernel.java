@@ -86,7 +86,7 @@ public record BuiltKernel(KernelCache cache) {
             }
         });
         if (config != null && Files.isRegularFile(config)) {
-            for (KernelConfig.MissingOptions missing : KernelConfig.missing(Directories.text(config))) {
+            for (KernelConfig.MissingOptions missing : KernelConfig.missing(Directories.readLatin1(config))) {
                 if (missing.required()) {
                     throw new SetupException(file + ": " + missing.line());
                 }

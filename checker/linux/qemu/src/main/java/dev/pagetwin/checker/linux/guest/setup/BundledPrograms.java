@@ -33,7 +33,7 @@ record BundledPrograms(Path root) {
                     .findFirst()
                     .orElseThrow(() -> new SetupException(root + ": libc6's dynamic loader is missing"));
         } catch (IOException e) {
-            throw Directories.failed(root, e);
+            throw Directories.cannotWrite(root, e);
         }
     }
 
@@ -43,7 +43,7 @@ record BundledPrograms(Path root) {
         String listing = new Subprocess(
                         loader().toString(), "--list", "--library-path", libraries, root + "/" + program)
                 .run(root, Duration.ofMinutes(1))
-                .orThrow(program + ": does not load, ");
+                .outputOrThrow(program + ": does not load, ");
         return RESOLVED_LIBRARY.matcher(listing)
                 .results()
                 .map(match -> Path.of(String.valueOf(match.group(1))))

@@ -85,7 +85,7 @@ final class Compiler {
             List<String> command = new ArrayList<>(List.of(compiler.toString()));
             command.addAll(options);
             String output =
-                    new Subprocess(command).run(scratch, LIMIT).orThrow(compiler + ": does not tell its version, ");
+                    new Subprocess(command).run(scratch, LIMIT).outputOrThrow(compiler + ": does not tell its version, ");
             output.lines().findFirst().ifPresent(versions::add);
         }
         return versions.toString();
@@ -102,9 +102,9 @@ final class Compiler {
         Directories.withTemporary(scratch, directory -> {
             List<String> command = List.of("sh", "-ec", TRIAL_SCRIPT, prefix, Toolchain.FLAGS, String.join(" ", FREESTANDING_OPTIONS));
             new Subprocess(sandbox.writing(directory).wrap(command))
-                    .in(directory)
+                    .inDirectory(directory)
                     .run(scratch, LIMIT)
-                    .orThrow(gcc + ": cannot build a kernel, ");
+                    .outputOrThrow(gcc + ": cannot build a kernel, ");
         });
         return new Toolchain(prefix, sandbox);
     }
@@ -126,10 +126,10 @@ final class Compiler {
                 }
             }
             new Subprocess(command)
-                    .with("TMPDIR", directory.toString())
-                    .in(directory)
+                    .withEnvironment("TMPDIR", directory.toString())
+                    .inDirectory(directory)
                     .run(scratch, LIMIT)
-                    .orThrow(output + ": cannot be compiled by " + compiler + ", ");
+                    .outputOrThrow(output + ": cannot be compiled by " + compiler + ", ");
             Files.createDirectories(Directories.parent(output));
             Files.move(directory.resolve("output"), output, StandardCopyOption.ATOMIC_MOVE);
         });
@@ -148,7 +148,7 @@ final class Compiler {
         for (String directory : UNNEEDED_DIRECTORIES) {
             Directories.delete(root.resolve(directory));
         }
-        for (Path file : Directories.files(root)) {
+        for (Path file : Directories.filesBelow(root)) {
             if (Directories.name(file).matches(UNNEEDED_FILES)) {
                 Files.delete(file);
             }
@@ -160,7 +160,7 @@ final class Compiler {
         // gcc itself starts cc1, collect2, as and ld, so they need launchers too. They go into the directory "start",
         // where gcc looks for them because of its option -B below.
         Path start = Files.createDirectories(root.resolve("start"));
-        for (Path file : Directories.files(root.resolve("usr"))) {
+        for (Path file : Directories.filesBelow(root.resolve("usr"))) {
             String name = Directories.name(file).replace(TRIPLET, "");
             if (name.matches("cc1|collect2|as|ld")) {
                 writeLauncher(root, file, "", start.resolve(name));

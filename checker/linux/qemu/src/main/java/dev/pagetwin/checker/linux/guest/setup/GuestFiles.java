@@ -40,9 +40,9 @@ record GuestFiles(KernelCache cache) {
             Map<String, byte[]> members = new LinkedHashMap<>();
             for (Path module : Modules.loadOrder(modules)) {
                 // Modules are named 0.ko, 1.ko and so on, in the order in which they must be loaded.
-                members.put(members.size() + ".ko", Directories.bytes(module));
+                members.put(members.size() + ".ko", Directories.readBytes(module));
             }
-            members.put("init", Directories.bytes(executor));
+            members.put("init", Directories.readBytes(executor));
             Path mke2fs = mke2fs();
             List<String> digests = members.values().stream().map(Digest::of).toList();
             String key = Digest.of(digests.toString(), mke2fs == null ? "" : Disk.description());
@@ -53,7 +53,7 @@ record GuestFiles(KernelCache cache) {
             }
             return initramfs;
         } catch (IOException e) {
-            throw Directories.failed(cache.root(), e);
+            throw Directories.cannotWrite(cache.root(), e);
         }
     }
 
@@ -90,7 +90,7 @@ record GuestFiles(KernelCache cache) {
 
     private static @Nullable Path mke2fs() {
         Path system = Path.of("/sbin/mke2fs");
-        return Files.isExecutable(system) ? system : Subprocess.onPath("mke2fs");
+        return Files.isExecutable(system) ? system : Subprocess.findOnPath("mke2fs");
     }
 
     /** Runs mke2fs, and returns the image. A fixed time, UUID and hash seed give the same bytes every time. */
@@ -98,10 +98,10 @@ record GuestFiles(KernelCache cache) {
         List<String> command = new ArrayList<>(List.of(mke2fs.toString()));
         command.addAll(List.of((REPRODUCIBLE_OPTIONS + " " + arguments).split(" ")));
         new Subprocess(command)
-                .with("E2FSPROGS_FAKE_TIME", "1700000000")
-                .in(work)
+                .withEnvironment("E2FSPROGS_FAKE_TIME", "1700000000")
+                .inDirectory(work)
                 .run(work, Duration.ofMinutes(5))
-                .orThrow(mke2fs + ": ");
+                .outputOrThrow(mke2fs + ": ");
         return work.resolve(image);
     }
 }

@@ -50,7 +50,7 @@ record GuestProgram(KernelCache cache, CSources sources, List<String> options) {
     /** Returns the directory of an intact build by any compiler. */
     Optional<Path> anyCachedBuild() {
         String prefix = namePrefix();
-        return Directories.directories(cache.guestDirectory()).stream()
+        return Directories.subdirectories(cache.guestDirectory()).stream()
                 .filter(directory -> Directories.name(directory).startsWith(prefix) && Checksums.intact(directory))
                 .findFirst();
     }
@@ -82,7 +82,7 @@ record GuestProgram(KernelCache cache, CSources sources, List<String> options) {
     }
 
     private Binary binaryIn(Path directory) {
-        return new Binary(fileIn(directory), Directories.text(directory.resolve(COMPILER_FILE)));
+        return new Binary(fileIn(directory), Directories.readLatin1(directory.resolve(COMPILER_FILE)));
     }
 
     private Path fileIn(Path directory) {

@@ -25,14 +25,14 @@ public final class HostPackages {
 
     /** Returns the programs that are not on PATH. */
     public static List<String> missing(List<String> programs) {
-        return programs.stream().filter(name -> Subprocess.onPath(name) == null).toList();
+        return programs.stream().filter(name -> Subprocess.findOnPath(name) == null).toList();
     }
 
     /** Returns the paths of those programs that are on PATH. */
     static List<Path> findOnPath(List<String> names) {
         List<Path> programs = new ArrayList<>();
         for (String name : names) {
-            Path program = Subprocess.onPath(name);
+            Path program = Subprocess.findOnPath(name);
             if (program != null) {
                 programs.add(program);
             }

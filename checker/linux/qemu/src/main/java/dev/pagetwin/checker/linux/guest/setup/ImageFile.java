@@ -82,7 +82,7 @@ final class ImageFile {
                     header.length > FLAGS_AT && (header[FLAGS_AT] & PAGE_SIZE_MASK) == PAGE_SIZE_16K;
             return has16kPages ? EXTRA_MEGABYTES_FOR_16K_PAGES : 0;
         } catch (IOException e) {
-            throw Directories.failed(image, e);
+            throw Directories.cannotWrite(image, e);
         }
     }
 

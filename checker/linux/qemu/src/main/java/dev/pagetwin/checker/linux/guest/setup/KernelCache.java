@@ -27,7 +27,7 @@ public record KernelCache(Path root) {
             // contain no symbolic links.
             return new KernelCache(root.toFile().getCanonicalFile().toPath());
         } catch (IOException e) {
-            throw Directories.failed(root, e);
+            throw Directories.cannotWrite(root, e);
         }
     }
 
@@ -42,7 +42,7 @@ public record KernelCache(Path root) {
 
     /** The stock kernels (Debian's prebuilt kernels) that are set up, the oldest first. */
     public List<KernelImage> kernels() {
-        return Directories.directories(root.resolve("kernels")).stream()
+        return Directories.subdirectories(root.resolve("kernels")).stream()
                 .filter(directory -> Files.isRegularFile(directory.resolve("release")))
                 .map(directory -> kernel(Directories.name(directory)))
                 .sorted(Comparator.comparing(KernelImage::name, KernelCache::byVersion))
@@ -51,7 +51,7 @@ public record KernelCache(Path root) {
 
     /** The formatted size of a stock kernel and its modules. */
     public String size(KernelImage stock) {
-        return Directories.megabytes(Directories.size(directoryOf(stock.name())));
+        return Directories.megabytes(Directories.totalBytes(directoryOf(stock.name())));
     }
 
     /**
@@ -61,14 +61,14 @@ public record KernelCache(Path root) {
      */
     public KernelImage kernel(String name) {
         Path directory = directoryOf(name);
-        String release = Directories.text(directory.resolve("release")).strip();
+        String release = Directories.readLatin1(directory.resolve("release")).strip();
         return new KernelImage(name, release, directory.resolve("Image"), directory.resolve("lib/modules/" + release));
     }
 
     /** The xz executable for decompressing modules: the one fetched with QEMU, else the host's. */
     Path xz() {
         Path own = root.resolve("qemu/xz");
-        Path host = Subprocess.onPath("xz");
+        Path host = Subprocess.findOnPath("xz");
         if (Files.isExecutable(own)) {
             return own;
         }
@@ -107,7 +107,7 @@ public record KernelCache(Path root) {
     List<Path> temporaryDirectories() {
         List<Path> temporary = new ArrayList<>(List.of(scratch(), aptDirectory()));
         for (Path parent : List.of(root, root.resolve("kernels"), guestDirectory(), ownKernelsDirectory())) {
-            temporary.addAll(Directories.unfinished(parent));
+            temporary.addAll(Directories.unfinishedDirectories(parent));
         }
         return temporary;
     }

@@ -51,7 +51,7 @@ final class KernelPackages {
      * replaced while another run boots from it.
      */
     static Path unpack(KernelCache cache, Path archive) {
-        Path root = cache.ownKernelsDirectory().resolve(Digest.of(Directories.bytes(archive)));
+        Path root = cache.ownKernelsDirectory().resolve(Digest.of(Directories.readBytes(archive)));
         if (!Checksums.intact(root)) {
             Directories.replaceAtomically(root, to -> {
                 Apt.unpack(List.of(archive), to, cache.scratch());
@@ -153,6 +153,6 @@ final class KernelPackages {
     }
 
     private static Stream<Path> files(Path root, Predicate<String> name) {
-        return Directories.files(root).stream().filter(file -> name.test(Directories.name(file)));
+        return Directories.filesBelow(root).stream().filter(file -> name.test(Directories.name(file)));
     }
 }

@@ -41,8 +41,8 @@ public record Llvm(String variable, Path clang, Path lld) {
                     "LLVM: found '" + value + "', expected 1, a suffix such as -19, or a directory that ends with /");
         }
         String suffix = value.equals("1") ? "" : value;
-        Path clang = Subprocess.onPath("clang" + suffix);
-        Path lld = Subprocess.onPath("ld.lld" + suffix);
+        Path clang = Subprocess.findOnPath("clang" + suffix);
+        Path lld = Subprocess.findOnPath("ld.lld" + suffix);
         if (clang == null || lld == null) {
             List<String> missing = HostPackages.missing(List.of("clang" + suffix, "ld.lld" + suffix));
             throw new BadInput("LLVM=" + value + ": " + HostPackages.advice(missing)
@@ -76,9 +76,9 @@ public record Llvm(String variable, Path clang, Path lld) {
         Directories.withTemporary(scratch, directory -> {
             List<String> command = List.of("sh", "-ec", TRIAL, clang.toString(), lld.toString());
             new Subprocess(sandbox.writing(directory).wrap(command))
-                    .in(directory)
+                    .inDirectory(directory)
                     .run(scratch, Duration.ofMinutes(5))
-                    .orThrow("LLVM=" + variable + ": cannot build a kernel, ");
+                    .outputOrThrow("LLVM=" + variable + ": cannot build a kernel, ");
         });
         return new Toolchain(gnu.prefix(), sandbox, this);
     }
@@ -91,7 +91,7 @@ public record Llvm(String variable, Path clang, Path lld) {
     private static String version(Path tool, Path scratch) {
         String output = new Subprocess(tool.toString(), "--version")
                 .run(scratch, Duration.ofMinutes(5))
-                .orThrow(tool + ": does not tell its version, ");
+                .outputOrThrow(tool + ": does not tell its version, ");
         return output.lines().findFirst().orElse("");
     }
 }

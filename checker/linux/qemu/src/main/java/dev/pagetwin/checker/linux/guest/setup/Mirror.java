@@ -113,13 +113,13 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
         if (!Files.exists(root)) {
             Directories.replaceAtomically(root, to -> {
                 Subprocess.Result result = new Subprocess(hostApt(), "-q", "download", packageName)
-                        .in(to)
+                        .inDirectory(to)
                         .run(scratch, Duration.ofMinutes(5));
                 if (!result.succeeded()) {
                     throw new SetupException(packageName + ": cannot be fetched, " + result.errorLine()
                             + "; as root, run apt-get update && apt-get install " + packageName);
                 }
-                Apt.unpack(Directories.files(to), to, scratch);
+                Apt.unpack(Directories.filesBelow(to), to, scratch);
             });
         }
         return root.resolve("usr/share").resolve(file);

@@ -24,9 +24,9 @@ record Modules(Path root, String release, Path xz, Path scratch) {
     private static List<Path> candidates(Path root) {
         Path order = root.resolve("modules.order");
         if (!Files.isRegularFile(order) || !Files.isRegularFile(root.resolve("Module.symvers"))) {
-            return Directories.files(root);
+            return Directories.filesBelow(root);
         }
-        return Directories.text(order)
+        return Directories.readLatin1(order)
                 .lines()
                 .map(line -> root.resolve(line.replaceFirst("^kernel/", "").replaceFirst("\\.o$", ".ko")))
                 .filter(Files::isRegularFile)
@@ -40,7 +40,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
 
     /** Returns the copy of a module, after checking that it was built for this release. */
     private Path checkRelease(Path file, Path copy) {
-        String magic = modinfoField(Directories.bytes(copy), "vermagic");
+        String magic = modinfoField(Directories.readBytes(copy), "vermagic");
         if (!magic.isEmpty() && !magic.startsWith(release + " ")) {
             throw new SetupException(
                     file + ": found a module of " + magic.replaceFirst(" .*", "") + ", expected one of " + release);
@@ -50,7 +50,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
 
     /** The required modules among those that {@link #copyNeededTo} copied, each after its dependencies. */
     static List<Path> loadOrder(Path directory) throws IOException {
-        return selectInLoadOrder(Directories.files(directory), file -> file);
+        return selectInLoadOrder(Directories.filesBelow(directory), file -> file);
     }
 
     private interface Unpacker {
@@ -98,7 +98,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
         }
         new Subprocess(xz.toString(), "-d", target.toString())
                 .run(scratch, Duration.ofMinutes(1))
-                .orThrow(file + ": cannot be unpacked, ");
+                .outputOrThrow(file + ": cannot be unpacked, ");
         return directory.resolve(name.substring(0, name.length() - ".xz".length()));
     }
 

@@ -64,7 +64,7 @@ final class Qemu {
 
     /** Whether PATH has a QEMU that {@link #version} accepts. */
     static boolean isInstalled(Path scratch) {
-        Path program = Subprocess.onPath(PROGRAM);
+        Path program = Subprocess.findOnPath(PROGRAM);
         try {
             return program != null && !version(program, scratch).isEmpty();
         } catch (SetupException unusable) {

@@ -36,7 +36,7 @@ record SetupLock(KernelCache cache, Consumer<String> progress, Stop stop) {
                 deleteTemporaryFiles();
             }
         } catch (IOException e) {
-            throw explain(Directories.failed(cache.root(), e));
+            throw explain(Directories.cannotWrite(cache.root(), e));
         }
     }
 

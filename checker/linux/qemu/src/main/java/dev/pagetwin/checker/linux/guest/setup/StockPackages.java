@@ -83,9 +83,9 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
                         new ArrayList<>(List.of("tar", "--strip-components=1", "-I" + cache.xz(), "-xf", archive));
                 directories.forEach(directory -> tar.add(name + "/" + directory));
                 new Subprocess(tar)
-                        .in(destination)
+                        .inDirectory(destination)
                         .run(unpacked, Duration.ofMinutes(15))
-                        .orThrow(name + ": cannot be unpacked, ");
+                        .outputOrThrow(name + ": cannot be unpacked, ");
                 // Debian appends rules to .gitignore that make git ignore the whole tree, so delete them. A failure is
                 // ignored, since a partial tree has no .gitignore.
                 new Subprocess("sed", "-i", "/^# Debian packaging/,$d", destination + "/.gitignore")

@@ -15,7 +15,7 @@ enum Suite {
     SID;
 
     String word() {
-        return Output.lower(this).replace('_', '-');
+        return Output.lowerCaseName(this).replace('_', '-');
     }
 
     /** Lines of sources.list for one architecture. */

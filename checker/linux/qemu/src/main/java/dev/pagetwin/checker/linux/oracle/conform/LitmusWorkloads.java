@@ -29,12 +29,12 @@ public final class LitmusWorkloads {
         Path counterexamples = LinuxCounterexamples.directory();
         List<KernelWorkload> workloads = new ArrayList<>();
         for (Path directory : List.of(counterexamples.resolve("litmus"), counterexamples.resolveSibling("example"))) {
-            List<Path> files = Files.isDirectory(directory) ? Directories.files(directory) : List.of();
+            List<Path> files = Files.isDirectory(directory) ? Directories.filesBelow(directory) : List.of();
             for (Path file : new TreeSet<>(files)) {
                 String name = Directories.name(Directories.parent(file)) + "/"
                         + Directories.name(file).replace(Litmus.EXTENSION, "");
                 if (file.toString().endsWith(Litmus.EXTENSION) && isChosen.test(name)) {
-                    workloads.addAll(of(name, Directories.text(file)));
+                    workloads.addAll(of(name, Directories.readLatin1(file)));
                 }
             }
         }

@@ -94,7 +94,7 @@ public final class GuestStatePhrases {
         return "frame 0x" + Long.toHexString(frame.pfn()) + " ("
                 + Stream.of(Flag.values())
                         .filter(frame::is)
-                        .map(flag -> Output.lower(flag) + ", ")
+                        .map(flag -> Output.lowerCaseName(flag) + ", ")
                         .collect(Collectors.joining())
                 + (frame.slot() == GuestState.NO_SLOT ? "" : "in the swap cache, ")
                 + "map count " + frame.mapcount() + ", " + Phrases.count(frame.references(), "reference") + ") with "
@@ -106,7 +106,7 @@ public final class GuestStatePhrases {
         long entries = guest.mappings().stream()
                 .filter(mapping -> mapping.slot() == slot.entry())
                 .count();
-        return "swap slot " + GuestState.Slot.name(slot.entry()) + " (" + Output.lower(slot.use()) + ", swap count "
+        return "swap slot " + GuestState.Slot.name(slot.entry()) + " (" + Output.lowerCaseName(slot.use()) + ", swap count "
                 + slot.count() + (slot.savedTags() ? ", saved tags" : "") + ") in " + Phrases.count(entries, "PTE");
     }
 }

@@ -85,7 +85,7 @@ final class Blame {
 
     /** Explains a feature that only one of the kernels has, unless the user's baseline accepts that. */
     private TestResult explainFeature(TestResult difference, Capabilities patched) {
-        if (!session.context().fails(difference) && !difference.isInconclusive()) {
+        if (!session.context().failsRun(difference) && !difference.isInconclusive()) {
             return difference;
         }
         return bisectLater(
@@ -97,7 +97,7 @@ final class Blame {
 
     /** Explains one result of the session if it fails the run, and otherwise returns it unchanged. */
     private TestResult explainResult(TestResult test, @Nullable KernelRun run) {
-        if (!session.context().fails(test)) {
+        if (!session.context().failsRun(test)) {
             return test;
         }
         BaseKernel base = pair.base();

@@ -25,7 +25,7 @@ final class BuiltKernelVm {
 
     /** The guest for one of the kernels, with the user's settings. */
     static VmConfig of(Build build, LinuxTarget target) {
-        String config = Directories.text(build.config());
+        String config = Directories.readLatin1(build.config());
         // The kernel needs no modules, so this directory need not exist.
         Path modules = build.directory().resolve("no-modules");
         KernelImage image = new KernelImage(build.release(), build.release(), build.image(), modules);

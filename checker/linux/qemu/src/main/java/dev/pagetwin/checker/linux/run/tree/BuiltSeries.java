@@ -73,12 +73,12 @@ record BuiltSeries(
      * failure stays as it is.
      */
     TestResult withSourceLines(TestResult test) {
-        return test.known() ? test : test.withDetail(stacks.withSourceLines(test.detail()));
+        return test.isKnownFailure() ? test : test.withDetail(stacks.withSourceLines(test.detail()));
     }
 
     /** Whether lockdep checks the order of locks in the patched kernel. */
     boolean hasLockdep() {
-        return Directories.text(patched.config()).contains("CONFIG_PROVE_LOCKING=y");
+        return Directories.readLatin1(patched.config()).contains("CONFIG_PROVE_LOCKING=y");
     }
 
     @Override

@@ -26,7 +26,7 @@ record ModelStage(ModelCheck model, KernelSummary summary) {
             if (context.stop().shouldStop()) {
                 break;
             }
-            if (failures.stream().anyMatch(context::fails)) {
+            if (failures.stream().anyMatch(context::failsRun)) {
                 summary.note(Topic.MODEL, nameOf(path) + " did not run: the series has failed already");
             } else {
                 failures.addAll(check(path, tree, series, context));
@@ -54,7 +54,7 @@ record ModelStage(ModelCheck model, KernelSummary summary) {
     private void describe(String file, RunResult result) {
         result.summary().forEach(line -> summary.note(Topic.MODEL, line));
         for (TestResult test : result.tests()) {
-            if (test.known()) {
+            if (test.isKnownFailure()) {
                 summary.note(Topic.KNOWN, file + " in the model: " + test.message() + " (the base fails too)");
             } else if (test.isInconclusive()) {
                 summary.note(Topic.MODEL, test.message());

@@ -119,7 +119,7 @@ final class OpenSeries implements OpenKernel {
             RunContext context,
             KernelSummary summary) {
         List<TestResult> fatalModelFailures =
-                modelFailures.stream().filter(context::fails).toList();
+                modelFailures.stream().filter(context::failsRun).toList();
         if (!fatalModelFailures.isEmpty() && target.request().failFast()) {
             summary.note(Topic.KERNEL, "not built, because of --fail-fast");
             return summary.report(modelFailures, context, NO_PASS_MESSAGE);

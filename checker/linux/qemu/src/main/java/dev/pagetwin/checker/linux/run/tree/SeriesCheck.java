@@ -109,6 +109,6 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
 
     /** Whether the kernels differ in a feature in a way that fails the run, as when the patch breaks zswap. */
     private boolean hasFailingFeatureDifference(KernelPair pair, KernelRun run) {
-        return new FeatureComparison(pair).differences(run.features()).stream().anyMatch(session.context()::fails);
+        return new FeatureComparison(pair).differences(run.features()).stream().anyMatch(session.context()::failsRun);
     }
 }

@@ -66,7 +66,7 @@ record Session(
 
     /** Whether more search could change the verdict: nothing has failed, and the user has not interrupted. */
     boolean canStillPass(SeriesResults results) {
-        return !context.stop().shouldStop() && results.tests().stream().noneMatch(context::fails);
+        return !context.stop().shouldStop() && results.tests().stream().noneMatch(context::failsRun);
     }
 
     /** Boots and probes a kernel, and runs a command on it. Returns null if it does not boot. */

@@ -192,7 +192,7 @@ public final class Sweep implements Column {
     /** Whether a run has relied on an exemption, which is a permitted exception to the rules for TLB maintenance. */
     @Override
     public boolean needsExemption(Exemption exemption) {
-        return results.statistics().get(CounterGroup.EXEMPTION, Output.lower(exemption)) > 0;
+        return results.statistics().get(CounterGroup.EXEMPTION, Output.lowerCaseName(exemption)) > 0;
     }
 
     public LitmusResults results() {

@@ -118,7 +118,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         lines.addAll(listing(finding));
         lines.addAll(List.of(
                 SEPARATOR,
-                "oracle    " + Output.lower(failure.source()),
+                "oracle    " + Output.lowerCaseName(failure.source()),
                 "failure   " + failure.title(),
                 "call      " + failure.call(),
                 "message   " + failure.message()));
@@ -136,7 +136,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     /** Returns the value of the field {@code value}, which describes a wrong read. */
     private static String printMismatch(Violation.Mismatch mismatch) {
         String allowed = mismatch.allowed().stream().map(String::valueOf).collect(Collectors.joining(","));
-        return Output.lower(mismatch.kind()) + " page=" + mismatch.page() + " granule=" + mismatch.granule() + " found="
+        return Output.lowerCaseName(mismatch.kind()) + " page=" + mismatch.page() + " granule=" + mismatch.granule() + " found="
                 + mismatch.found() + " allowed=" + allowed;
     }
 

@@ -218,7 +218,7 @@ final class KernelCexParser {
     }
 
     private static <E extends Enum<E>> E parseEnum(E[] values, String text) {
-        List<String> names = Stream.of(values).map(Output::lower).toList();
+        List<String> names = Stream.of(values).map(Output::lowerCaseName).toList();
         if (!names.contains(text)) {
             throw new IllegalArgumentException("found " + text + ", expected " + String.join(", ", names));
         }

@@ -75,6 +75,6 @@ public record Move(Call call, Part part, Destination to) {
 
     @Override
     public String toString() {
-        return call + " " + Output.lower(part) + " " + Output.lower(to);
+        return call + " " + Output.lowerCaseName(part) + " " + Output.lowerCaseName(to);
     }
 }

@@ -27,7 +27,7 @@ public record ChangedLine(String path, int number, String function, Status statu
         RAN;
 
         public String text() {
-            return Output.lower(this).replace('_', ' ');
+            return Output.lowerCaseName(this).replace('_', ' ');
         }
     }
 

@@ -28,7 +28,7 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
      * @throws dev.pagetwin.checker.common.host.SetupException if the file cannot be read
      */
     public byte[] imageBytes() {
-        return Directories.bytes(image());
+        return Directories.readBytes(image());
     }
 
     public Path vmlinux() {
@@ -36,7 +36,7 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
     }
 
     public Layout layout() {
-        return Layout.parse(Directories.text(directory.resolve("layout")));
+        return Layout.parse(Directories.readLatin1(directory.resolve("layout")));
     }
 
     /** Returns a path of the debug information relative to the tree, or unchanged if it lies outside. */
@@ -56,7 +56,7 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
 
     /** Returns the kernel's release. The config's heading has it, so no boot is needed. */
     public String release() {
-        Matcher heading = Pattern.compile("Linux/\\w+ (\\S+)").matcher(Directories.text(config()));
+        Matcher heading = Pattern.compile("Linux/\\w+ (\\S+)").matcher(Directories.readLatin1(config()));
         return heading.find() ? String.valueOf(heading.group(1)) : "unknown";
     }
 }

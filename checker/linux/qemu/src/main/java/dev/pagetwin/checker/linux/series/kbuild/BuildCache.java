@@ -82,7 +82,7 @@ public final class BuildCache implements Closeable {
         try {
             root = cacheDirectory.resolve("builds").toFile().getCanonicalFile().toPath();
         } catch (IOException e) {
-            throw Directories.failed(cacheDirectory, e);
+            throw Directories.cannotWrite(cacheDirectory, e);
         }
     }
 
@@ -109,7 +109,7 @@ public final class BuildCache implements Closeable {
 
     private List<Path> entries(Kind... kinds) {
         return Stream.of(kinds)
-                .flatMap(kind -> Directories.directories(directory(kind)).stream())
+                .flatMap(kind -> Directories.subdirectories(directory(kind)).stream())
                 .toList();
     }
 
@@ -177,7 +177,7 @@ public final class BuildCache implements Closeable {
             tryRunLocked(entry, locked -> {
                 // The directory's time tells trim() when it was last used, so writing the size must not change it.
                 FileTime lastUse = Files.getLastModifiedTime(entry);
-                StateFiles.write(sizeFile, Long.toString(Directories.size(entry)));
+                StateFiles.write(sizeFile, Long.toString(Directories.totalBytes(entry)));
                 Files.setLastModifiedTime(entry, lastUse);
             });
         }
@@ -185,7 +185,7 @@ public final class BuildCache implements Closeable {
         // then measured now.
         String storedSize = StateFiles.read(sizeFile);
         boolean isNumber = storedSize.matches("\\d{1,18}");
-        return isNumber ? Long.parseLong(storedSize) : Directories.size(entry);
+        return isNumber ? Long.parseLong(storedSize) : Directories.totalBytes(entry);
     }
 
     /** Forgets a workspace's remembered size, after a change to its files. The caller holds the workspace's lock. */
@@ -218,7 +218,7 @@ public final class BuildCache implements Closeable {
         List<Entry> entries = new ArrayList<>();
         try {
             for (Path entry : entries(Kind.WORKSPACES, Kind.KERNELS)) {
-                entries.add(new Entry(entry, StateFiles.read(entry.resolve("description")), Directories.size(entry)));
+                entries.add(new Entry(entry, StateFiles.read(entry.resolve("description")), Directories.totalBytes(entry)));
             }
         } catch (IOException e) {
             throw new BadInput(root + ": cannot be read, " + Output.reason(e));
@@ -233,7 +233,7 @@ public final class BuildCache implements Closeable {
      * @throws BadInput at the first entry that is in use or cannot be deleted
      */
     public long clean() {
-        long bytes = Directories.size(root);
+        long bytes = Directories.totalBytes(root);
         try {
             for (Path entry : entries(Kind.values())) {
                 if (!evict(entry)) {

@@ -37,7 +37,7 @@ record BuildRecords(Workspace workspace) {
     List<String> targets(Toolchain tools) {
         Set<String> linked = linkedObjects(tools);
         List<String> targets = new ArrayList<>();
-        for (Path file : Directories.files(workspace.objects())) {
+        for (Path file : Directories.filesBelow(workspace.objects())) {
             if (COMPILER_COMMAND_FILE.matcher(Directories.name(file)).matches()) {
                 String target = workspace
                         .objects()
@@ -122,7 +122,7 @@ record BuildRecords(Workspace workspace) {
             Path file = workspace.objects().resolve(archive);
             if (archive.equals("vmlinux.a") || Files.exists(file)) {
                 String members =
-                        tools.run(workspace.objects(), "ar", "t", archive).orThrow(file + ": cannot be read, ");
+                        tools.run(workspace.objects(), "ar", "t", archive).outputOrThrow(file + ": cannot be read, ");
                 members.lines()
                         .forEach(
                                 member -> linked.add(Path.of(member).normalize().toString()));

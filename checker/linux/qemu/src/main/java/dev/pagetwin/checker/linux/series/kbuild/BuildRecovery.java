@@ -46,7 +46,7 @@ record BuildRecovery(Workspace workspace) {
      * that the next build runs a whole make.
      */
     void repair() throws IOException {
-        List<Path> files = new ArrayList<>(Directories.files(workspace.objects()));
+        List<Path> files = new ArrayList<>(Directories.filesBelow(workspace.objects()));
         Path stamps = workspace.objects().resolve(KCONFIG_STAMPS);
         files.removeIf(file -> file.startsWith(stamps));
         Set<KbuildTarget> untrusted = damagedTargets(files);

@@ -187,7 +187,7 @@ final class HeaderComparison {
         Preprocessed newCode = wasPreprocessedAgain ? parseChanged(old, patched.read(command)) : oldCode;
         TranslationUnit before = TranslationUnit.of(commonChange == null ? null : commonChange.before.unit, oldCode);
         TranslationUnit after = TranslationUnit.of(commonChange == null ? null : commonChange.after.unit, newCode);
-        byte[] object = Directories.bytes(patched.make().workspace().objects().resolve(command.object()));
+        byte[] object = Directories.readBytes(patched.make().workspace().objects().resolve(command.object()));
         // movedSince() throws if a used declaration has changed. If the declarations have only moved, applyTo()
         // corrects the line numbers in the object.
         byte[] withNewLineNumbers = after.movedSince(before, headers).applyTo(object);

@@ -35,7 +35,7 @@ public final class HostTools {
         Directories.withTemporary(scratch, directory -> {
             Subprocess.Result result = new Subprocess(
                             withTools.writing(directory).wrap(List.of("sh", "-ec", TRIAL)))
-                    .in(directory)
+                    .inDirectory(directory)
                     .run(directory, Duration.ofMinutes(5));
             if (!result.succeeded()) {
                 throw new BadInput("building a kernel needs gcc with libc6-dev, make, flex, bison, bc and perl, and one"
@@ -49,7 +49,7 @@ public final class HostTools {
     public static Sandbox visibleIn(Sandbox sandbox) {
         Sandbox withTools = sandbox;
         for (String name : HostPackages.KBUILD) {
-            Path program = Subprocess.onPath(name);
+            Path program = Subprocess.findOnPath(name);
             if (program != null) {
                 withTools = withTools.running(program);
             }

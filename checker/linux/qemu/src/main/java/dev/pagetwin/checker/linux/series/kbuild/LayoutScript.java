@@ -56,7 +56,7 @@ record LayoutScript(Workspace workspace, Toolchain tools, Make make) {
                         workspace.writerLock().file())
                 .writing(workspace.recordedSubMakes());
         Subprocess.Result result = new Subprocess(sandbox.wrap(command))
-                .in(workspace.objects())
+                .inDirectory(workspace.objects())
                 .run(workspace.directory(), Duration.ofMinutes(10));
         // Let the runner judge how the script has ended, and conclude the writing that beginWriting() has noted.
         make.runner().finish(new MakeOutput(result.err(), result.code()), recovery);

@@ -116,7 +116,7 @@ record Preprocessor(Make make, Path directory, String versionKey) {
         make.runInParallel(shellCommands, phase);
         Files.createDirectories(directory);
         for (String suffix : List.of(".err", ".i")) {
-            for (Path file : Directories.files(unfinishedDirectory)) {
+            for (Path file : Directories.filesBelow(unfinishedDirectory)) {
                 if (file.toString().endsWith(suffix)) {
                     Files.move(file, directory.resolve(Directories.name(file)), StandardCopyOption.ATOMIC_MOVE);
                 }
@@ -139,7 +139,7 @@ record Preprocessor(Make make, Path directory, String versionKey) {
         commands.forEach(command -> keys.add(command.key()));
         variants(commands).forEach(common -> keys.add(key(common)));
         for (String suffix : List.of(".i", ".err")) {
-            for (Path file : Directories.files(directory)) {
+            for (Path file : Directories.filesBelow(directory)) {
                 // A file's key is its name up to the first dot.
                 if (file.toString().endsWith(suffix)
                         && !keys.contains(Directories.name(file).split("\\.")[0])) {
@@ -167,9 +167,9 @@ record Preprocessor(Make make, Path directory, String versionKey) {
         if (cachedOutput(key).toFile().length() == 0) {
             throw new MustCompile("the preprocessor fails");
         }
-        Matcher warnings = WARNING.matcher(Directories.text(directory.resolve(key + ".err")));
+        Matcher warnings = WARNING.matcher(Directories.readLatin1(directory.resolve(key + ".err")));
         return new PreprocessorOutput(
-                Directories.text(cachedOutput(key)),
+                Directories.readLatin1(cachedOutput(key)),
                 warnings.results().map(warning -> warning.group()).toList());
     }
 }

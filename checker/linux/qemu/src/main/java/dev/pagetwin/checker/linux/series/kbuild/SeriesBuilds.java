@@ -62,7 +62,7 @@ final class SeriesBuilds {
                 Make.variablesAndScripts(),
                 tools.compiler() + tools.flags() + tools.kbuildVariables(),
                 tools.version(),
-                tools.run(empty, "ld", "--version").orThrow("the toolchain does not run: "));
+                tools.run(empty, "ld", "--version").outputOrThrow("the toolchain does not run: "));
         // List the user's tree as it is on disk. The INDEXES entry remembers the digests of its files between runs.
         Snapshot disk = new Snapshot(tree, cache.lease(BuildCache.Kind.INDEXES, Digest.of(tree.toString())), progress);
         // A kernel's cache key also covers the scripts that extract its struct layouts, and the user's config options.

@@ -136,7 +136,7 @@ record Workspace(BuildCache cache, Path directory) {
     }
 
     private List<ObjectSet> baseSetsNewestFirst() {
-        return Directories.directories(directory.resolve("sets")).stream()
+        return Directories.subdirectories(directory.resolve("sets")).stream()
                 .filter(set -> Directories.name(set).startsWith("base-"))
                 .sorted(Comparator.comparingLong((Path set) -> -set.toFile().lastModified()))
                 .map(ObjectSet::new)
@@ -257,9 +257,9 @@ record Workspace(BuildCache cache, Path directory) {
         List<String> command = new ArrayList<>(writerLock().commandPrefix());
         command.addAll(List.of("sh", "-ec", script));
         new Subprocess(command)
-                .in(directory)
+                .inDirectory(directory)
                 .run(directory, Duration.ofMinutes(30))
-                .orThrow(directory + ": ");
+                .outputOrThrow(directory + ": ");
         writerLock().release();
     }
 }

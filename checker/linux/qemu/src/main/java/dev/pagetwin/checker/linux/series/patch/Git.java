@@ -44,11 +44,11 @@ record Git(Path directory, Path scratch) {
         List<String> command = new ArrayList<>(List.of("sh", "-c", SCRIPT, "git"));
         command.addAll(List.of(arguments));
         Subprocess.Result result = new Subprocess(command)
-                .in(directory)
-                .with("SCRATCH", scratch.toString())
-                .with("GIT_INDEX_FILE", scratch.resolve(INDEX).toString())
+                .inDirectory(directory)
+                .withEnvironment("SCRATCH", scratch.toString())
+                .withEnvironment("GIT_INDEX_FILE", scratch.resolve(INDEX).toString())
                 // Below another repository, git apply would skip every file and succeed.
-                .with("GIT_CEILING_DIRECTORIES", Directories.parent(directory).toString())
+                .withEnvironment("GIT_CEILING_DIRECTORIES", Directories.parent(directory).toString())
                 .run(scratch, Duration.ofMinutes(10));
         if (result.code() == NOT_FOUND) {
             throw new SetupException("git: not found; install it to read patches");

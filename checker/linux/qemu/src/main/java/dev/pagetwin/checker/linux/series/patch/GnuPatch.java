@@ -47,7 +47,7 @@ final class GnuPatch {
         if (diff.paths().isEmpty()) {
             return List.of("no file header has a directory in it, as patch -p1 needs");
         }
-        Path patch = Subprocess.onPath("patch");
+        Path patch = Subprocess.findOnPath("patch");
         if (patch == null) {
             throw new SetupException("patch: not found; install GNU patch to apply a series");
         }
@@ -63,7 +63,7 @@ final class GnuPatch {
                         "--reject-file=-",
                         "--quoting-style=literal",
                         "--input=" + Files.writeString(scratch.resolve("input"), diff.text(), ISO_8859_1))
-                .in(copy)
+                .inDirectory(copy)
                 .run(scratch, Duration.ofMinutes(10));
         List<String> failures = readPatchOutput(result.out() + result.err(), notes);
         if (result.succeeded()) {

@@ -67,7 +67,7 @@ record PatchMail(
         Path directory = Files.createTempDirectory(git.scratch(), "mails");
         git.output(name, text, "mailsplit", "-b", "--mboxrd", "--keep-cr", "-o" + directory);
         List<PatchMail> mails = new ArrayList<>();
-        for (Path file : new TreeSet<>(Directories.files(directory))) {
+        for (Path file : new TreeSet<>(Directories.filesBelow(directory))) {
             mails.add(decode(git, name, Files.readString(file, ISO_8859_1), text));
         }
         return mails;

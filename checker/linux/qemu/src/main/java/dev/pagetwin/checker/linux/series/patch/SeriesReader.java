@@ -60,7 +60,7 @@ public final class SeriesReader {
                 Directories.delete(scratch);
             }
         } catch (IOException e) {
-            throw Directories.failed(tree, e);
+            throw Directories.cannotWrite(tree, e);
         }
     }
 

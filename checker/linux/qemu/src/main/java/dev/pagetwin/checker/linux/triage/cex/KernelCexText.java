@@ -181,7 +181,7 @@ public final class KernelCexText {
             return "mixed bytes";
         }
         String name = field == ReproducerCheck.ObservedField.RESULT ? Errno.text(value) : ReproducerCheck.name(field, value, "");
-        return Output.lower(field) + " " + name;
+        return Output.lowerCaseName(field) + " " + name;
     }
 
     /**

@@ -108,7 +108,7 @@ record ReproducerTables(
             text.append("\t[" + i + "] = { .type = CALL_" + call.type());
             call.type().args().stream()
                     .filter(call::has)
-                    .forEach(arg -> text.append(", ." + Output.lower(arg) + " = " + cConstant(arg, call.get(arg))));
+                    .forEach(arg -> text.append(", ." + Output.lowerCaseName(arg) + " = " + cConstant(arg, call.get(arg))));
             text.append(" },\n");
         }
         return text.toString();

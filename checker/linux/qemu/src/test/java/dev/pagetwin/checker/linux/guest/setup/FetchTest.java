@@ -91,7 +91,7 @@ class FetchTest {
         assertThat(Modules.loadOrder(to))
                 .extracting(Directories::name)
                 .containsExactly("zsmalloc.ko", "odd_name.ko", "zram.ko");
-        assertThat(Directories.files(to))
+        assertThat(Directories.filesBelow(to))
                 .extracting(file -> to.relativize(file).toString())
                 .containsExactly(
                         "kernel/drivers/block/zram/zram.ko", "kernel/lib/odd_name.ko", "kernel/mm/zsmalloc.ko");

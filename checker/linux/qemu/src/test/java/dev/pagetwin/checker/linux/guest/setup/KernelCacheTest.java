@@ -68,7 +68,7 @@ class KernelCacheTest {
         assertThat(directory).isEmptyDirectory();
         Directories.replaceAtomically(whole, temporary -> Files.writeString(temporary.resolve("a"), "old"));
         Directories.replaceAtomically(whole, temporary -> Files.writeString(temporary.resolve("b"), "new"));
-        assertThat(Directories.files(directory)).containsExactly(whole.resolve("b"));
+        assertThat(Directories.filesBelow(directory)).containsExactly(whole.resolve("b"));
     }
 
     @Test

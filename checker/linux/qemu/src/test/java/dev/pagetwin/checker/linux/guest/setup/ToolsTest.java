@@ -56,7 +56,7 @@ class ToolsTest {
 
     @Test
     void aCompilerThatFailsOnlyInAPipelineIsReplaced() throws IOException {
-        Path real = Subprocess.onPath("aarch64-linux-gnu-gcc");
+        Path real = Subprocess.findOnPath("aarch64-linux-gnu-gcc");
         Path gcc = Compiler.fetchedGccIn(cache.compilerDirectory());
         for (String tool : "gcc ar ld nm objcopy objdump readelf strip addr2line".split(" ")) {
             String name = "aarch64-linux-gnu-" + tool;
@@ -101,7 +101,7 @@ class ToolsTest {
                 """.formatted(release);
         Path qemu = temp.resolve("qemu");
         Compiler.compile("cc", List.of(), Map.of("qemu.c", source), qemu, temp);
-        Path plugin = build(GuestProgram.plugin(KernelCache.at(temp.resolve("real"))), Subprocess.onPath("cc"))
+        Path plugin = build(GuestProgram.plugin(KernelCache.at(temp.resolve("real"))), Subprocess.findOnPath("cc"))
                 .file();
         assertThat(new Subprocess(qemu.toString(), plugin.toString())
                         .run(temp, Duration.ofMinutes(1))
@@ -157,7 +157,7 @@ class ToolsTest {
                 .contains("not a kernel")
                 .doesNotContain("secret");
         assertThat(image).hasContent("not a kernel");
-        assertThat(Directories.files(temp)).noneMatch(file -> file.endsWith("marker"));
+        assertThat(Directories.filesBelow(temp)).noneMatch(file -> file.endsWith("marker"));
     }
 
     @Test
@@ -227,12 +227,12 @@ class ToolsTest {
     void executorAndPluginDoNotDependOnTheCachePath() {
         KernelCache first = KernelCache.at(temp.resolve("a"));
         KernelCache second = KernelCache.at(temp.resolve("another/path"));
-        Path cross = Subprocess.onPath(Compiler.PROGRAM);
+        Path cross = Subprocess.findOnPath(Compiler.PROGRAM);
         assertThat(build(GuestProgram.executor(first), cross).file())
                 .hasSameBinaryContentAs(
                         build(GuestProgram.executor(second), cross).file());
-        assertThat(build(GuestProgram.plugin(first), Subprocess.onPath("cc")).file())
-                .hasSameBinaryContentAs(build(GuestProgram.plugin(second), Subprocess.onPath("cc"))
+        assertThat(build(GuestProgram.plugin(first), Subprocess.findOnPath("cc")).file())
+                .hasSameBinaryContentAs(build(GuestProgram.plugin(second), Subprocess.findOnPath("cc"))
                         .file());
     }
 
@@ -270,7 +270,7 @@ class ToolsTest {
     void aFullDiskIsNamedAndNoToolIsBlamed() throws IOException {
         String disk = Files.createDirectory(temp.resolve("disk")).toString();
         List<String> command = new ArrayList<>(List.of(
-                Subprocess.onPath("unshare").toString(),
+                Subprocess.findOnPath("unshare").toString(),
                 "-rm",
                 "sh",
                 "-ec",

@@ -80,7 +80,7 @@ class UbuntuTest {
 
     private void shell(String script) {
         Subprocess.Result result =
-                new Subprocess("sh", "-ec", FUNCTIONS + script).in(temp).run(temp, Duration.ofMinutes(1));
+                new Subprocess("sh", "-ec", FUNCTIONS + script).inDirectory(temp).run(temp, Duration.ofMinutes(1));
         assertThat(result.code()).as(result.err()).isZero();
     }
 

@@ -21,7 +21,7 @@ class DetourTest {
     @Test
     void theExecutorReportsEachDetour() {
         String source =
-                Directories.files(EXECUTOR).stream().map(Directories::text).collect(Collectors.joining());
+                Directories.filesBelow(EXECUTOR).stream().map(Directories::readLatin1).collect(Collectors.joining());
         assertThat(Detour.values())
                 .filteredOn(detour -> !source.contains("DETOUR_" + detour))
                 .isEmpty();

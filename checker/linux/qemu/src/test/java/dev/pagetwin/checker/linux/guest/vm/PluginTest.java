@@ -72,7 +72,7 @@ class PluginTest {
     private void run(String script, String argument) throws IOException {
         Files.writeString(directory.resolve("protocol.h"), ProtocolHeader.text());
         Subprocess.Result result = new Subprocess(List.of("sh", "-c", script + " 2>&1", directory.toString(), argument))
-                .in(MODULE)
+                .inDirectory(MODULE)
                 .run(directory, Duration.ofMinutes(1));
         assertThat(result.succeeded()).as("%s: %s", argument, result).isTrue();
     }

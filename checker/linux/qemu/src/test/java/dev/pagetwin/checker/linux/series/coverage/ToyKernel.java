@@ -52,7 +52,7 @@ record ToyKernel(Map<String, String> files, Build build, Toolchain tools) {
         arguments.addAll(List.of("-O2", "-DCONFIG_A", "-nostdlib", "-static", "-Wl,-Ttext=0xffffffc080010000"));
         arguments.addAll(List.of("-o", build.vmlinux().toString()));
         List.of(inputs).stream().filter(path -> !path.endsWith(".h")).forEach(path -> arguments.add(tree + "/" + path));
-        Subprocess.Result result = new Subprocess(arguments).in(tree).run(tree, Duration.ofMinutes(1));
+        Subprocess.Result result = new Subprocess(arguments).inDirectory(tree).run(tree, Duration.ofMinutes(1));
         assertThat(result.code()).as(result.err()).isZero();
         return new ToyKernel(files, build, tools);
     }

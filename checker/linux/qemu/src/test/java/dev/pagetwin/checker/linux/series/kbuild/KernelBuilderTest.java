@@ -143,12 +143,12 @@ class KernelBuilderTest {
     }
 
     private void confine() {
-        Path bwrap = Subprocess.onPath("bwrap");
+        Path bwrap = Subprocess.findOnPath("bwrap");
         sandbox = Sandbox.of(bwrap.toString());
     }
 
     private Path workspace() {
-        return Directories.directories(directory.resolve("builds/workspaces")).get(0);
+        return Directories.subdirectories(directory.resolve("builds/workspaces")).get(0);
     }
 
     private String sum(Build build) {
@@ -268,7 +268,7 @@ class KernelBuilderTest {
         String sees = "cat " + secret + " >$(O)/seen; ls -A " + System.getenv("HOME") + " | grep . >>$(O)/seen;"
                 + " grep -v -e lo: -e '|' /proc/net/dev >>$(O)/seen; env | grep -e ^HOME= -e ^USER= >>$(O)/seen";
         build(patch("mm/Makefile", "$(shell " + markers + "touch $(O)/marker; " + sees + ")\n"));
-        assertThat(Directories.files(directory))
+        assertThat(Directories.filesBelow(directory))
                 .filteredOn(file -> file.endsWith("marker"))
                 .containsExactly(workspace().resolve("objects/marker"));
         assertThat(workspace().resolve("objects/seen")).isEmptyFile();
@@ -335,7 +335,7 @@ class KernelBuilderTest {
         }
         long start = System.currentTimeMillis();
         assertRefused(patch("include/linux/mm.h", header(2), "mm/z.c", "int = ;\n"), "\nmm/z.c:1:5: error");
-        assertThat(Directories.files(workspace()))
+        assertThat(Directories.filesBelow(workspace()))
                 .noneMatch(
                         file -> file.toString().endsWith(".o") && file.toFile().lastModified() > start);
     }

@@ -180,7 +180,7 @@ class RebuildTest {
         assertBuilds(series(), 1, 21);
         config = null;
         assertBuilds(series(), 1, 20);
-        assertThat(Directories.directories(workspace().getParent())).containsExactly(workspace());
+        assertThat(Directories.subdirectories(workspace().getParent())).containsExactly(workspace());
     }
 
     @Test
@@ -311,7 +311,7 @@ class RebuildTest {
                 .containsExactly(
                         "BROKEN 0", "COMPILES 1", "BROKEN 0", "COMPILES 1", "BROKEN 0", "COMPILES 1", "BROKEN 0");
         assertThat(tested.get(2).output()).anyMatch(line -> line.contains("'VALUE' undeclared"));
-        assertThat(Directories.directories(directory.resolve("builds/kernels"))).hasSize(2);
+        assertThat(Directories.subdirectories(directory.resolve("builds/kernels"))).hasSize(2);
         Directories.delete(workspace());
         assertEquals(tested, middle(series));
         assertThat(workspace()).doesNotExist();
@@ -424,7 +424,7 @@ class RebuildTest {
                         "--debug-dump=info,decodedline",
                         build.vmlinux().toString()))
                 .run(directory, Duration.ofMinutes(1))
-                .orThrow("readelf: ")
+                .outputOrThrow("readelf: ")
                 .replaceAll(".*DW_AT_stmt_list.*", "");
     }
 

@@ -22,8 +22,8 @@ abstract class SeriesFixture {
 
     String sh(String script) {
         var result = new Subprocess("sh", "-ec", script)
-                .in(tree)
-                .with("GIT_CONFIG_GLOBAL", "/dev/null")
+                .inDirectory(tree)
+                .withEnvironment("GIT_CONFIG_GLOBAL", "/dev/null")
                 .run(scratch, Duration.ofMinutes(1));
         assertThat(result.code()).as(result.err()).isZero();
         return result.out();

@@ -69,7 +69,7 @@ class KernelCexTest {
 
     @Test
     void committedFilesAreCanonicalAndHarmless() throws IOException {
-        List<Path> files = Directories.files(LinuxCounterexamples.directory().resolve("syscalls"));
+        List<Path> files = Directories.filesBelow(LinuxCounterexamples.directory().resolve("syscalls"));
         assertThat(files).isNotEmpty();
         for (Path file : files) {
             String text = Files.readString(file);

@@ -46,7 +46,7 @@ public record Addr2Line(Build build, Toolchain tools) {
                 // one row each (-p). -e names the executable.
                 String vmlinux = build.vmlinux().toString();
                 String output = tools.run(build.directory(), "addr2line", "@" + addressFile, "-a", "-f", "-i", "-p", "-e", vmlinux)
-                        .orThrow("addr2line: ");
+                        .outputOrThrow("addr2line: ");
                 parseRows(output, chains);
             });
         }

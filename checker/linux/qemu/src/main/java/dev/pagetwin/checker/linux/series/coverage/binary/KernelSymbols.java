@@ -60,7 +60,7 @@ public final class KernelSymbols {
             return symbolsByName;
         }
         String listing = tools.run(build.directory(), "nm", "--defined-only", build.vmlinux().toString())
-                .orThrow("nm: ");
+                .outputOrThrow("nm: ");
         List<ElfSymbol> code = ElfSymbol.parse(listing).stream()
                 .filter(ElfSymbol::isCode)
                 .toList();

@@ -103,7 +103,7 @@ final class LineDump {
                     "-W",
                     "--debug-dump=decodedline",
                     build.vmlinux().toString()));
-            new Subprocess(command).run(build.directory(), TIME_LIMIT).orThrow(tools.prefix() + "readelf: ");
+            new Subprocess(command).run(build.directory(), TIME_LIMIT).outputOrThrow(tools.prefix() + "readelf: ");
             try (BufferedReader reader = Files.newBufferedReader(text, ISO_8859_1)) {
                 reader.lines().forEach(dump::parseLine);
             }

@@ -53,7 +53,7 @@ public final class LineTable {
             }
             return read(cache);
         } catch (IOException e) {
-            throw Directories.failed(cache, e);
+            throw Directories.cannotWrite(cache, e);
         }
     }
 

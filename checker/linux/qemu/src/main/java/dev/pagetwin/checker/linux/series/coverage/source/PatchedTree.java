@@ -50,7 +50,7 @@ public final class PatchedTree {
                 .sorted(Comparator.comparingInt(path -> searchRank(path, changed)))
                 .toList();
         // A line of the config is CONFIG_NAME=value. Options that are built as modules count as not set.
-        enabledOptions = Directories.text(build.config())
+        enabledOptions = Directories.readLatin1(build.config())
                 .lines()
                 .filter(line -> line.startsWith("CONFIG_") && !line.endsWith("=m"))
                 .map(line -> line.split("=")[0])
@@ -119,6 +119,6 @@ public final class PatchedTree {
 
     /** Returns the text of a patched file. */
     public String text(String path) {
-        return patchedTexts.computeIfAbsent(path, unused -> Directories.text(root.resolve(path)));
+        return patchedTexts.computeIfAbsent(path, unused -> Directories.readLatin1(root.resolve(path)));
     }
 }

@@ -113,7 +113,7 @@ public record KbuildTarget(Path file) {
      * @throws IOException if a file cannot be accessed
      */
     public boolean lacksSymbolVersions() throws IOException {
-        String object = Directories.text(file);
+        String object = Directories.readLatin1(file);
         boolean exports = object.contains("__export_symbol_") || object.contains("__ksymtab_");
         return exports && !StateFiles.read(commandFile()).contains("#SYMVER");
     }

@@ -75,7 +75,7 @@ public record TreeDigests(Path tree, TreeListing listing, Path index, Runnable c
             List<String> command = new ArrayList<>(List.of("sha256sum", "--zero", "--"));
             command.addAll(paths.subList(from, Math.min(paths.size(), from + FILES_PER_COMMAND)));
             String output =
-                    new Subprocess(command).in(tree).run(index, SHA256SUM_TIMEOUT).out();
+                    new Subprocess(command).inDirectory(tree).run(index, SHA256SUM_TIMEOUT).out();
             // Each line is "HASH  PATH" and a NUL.
             // If sha256sum was killed, its last line may name only the start of a path.
             String wholeLines = output.substring(0, output.lastIndexOf('\0') + 1);

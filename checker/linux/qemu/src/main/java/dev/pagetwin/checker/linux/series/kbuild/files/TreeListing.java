@@ -75,7 +75,7 @@ public final class TreeListing {
         String printPath = "-printf \\0%p\\0";
         String expression = String.join(" ", skipGenerated, printStamp, markRecent, printPath);
         command.addAll(List.of(expression.split(" ")));
-        Subprocess.Result result = new Subprocess(command).in(tree).run(scratch, FIND_TIMEOUT);
+        Subprocess.Result result = new Subprocess(command).inDirectory(tree).run(scratch, FIND_TIMEOUT);
         if (!result.succeeded()) {
             throw new BadInput(tree + ": cannot be read, " + result.errorLine());
         }

@@ -175,7 +175,7 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
                 List.of("sh", "-c", script(), "sh", tools.prefix(), libc.toString(), headers.toString(), step.argument));
         command.addAll(files);
         Subprocess.Result result =
-                new Subprocess(sandbox.wrap(command)).in(work).run(Directories.parent(work), STEP_TIMEOUT);
+                new Subprocess(sandbox.wrap(command)).inDirectory(work).run(Directories.parent(work), STEP_TIMEOUT);
         Path output = work.resolve("result");
         if (result.succeeded() && isPlainFileOrDirectory(output)) {
             return output;

@@ -44,7 +44,7 @@ record TreeCopier(@Nullable Path linux, Overlay version) {
         Set<String> found = new TreeSet<>(Comparator.<String>reverseOrder());
         for (String root : paths.split(" ")) {
             Path start = tree.resolve(root);
-            List<Path> onDisk = Files.isRegularFile(start) ? List.of(start) : Directories.files(start);
+            List<Path> onDisk = Files.isRegularFile(start) ? List.of(start) : Directories.filesBelow(start);
             onDisk.forEach(file -> found.add(tree.relativize(file).toString()));
             // The series may add files that are not on disk.
             for (String path : changesTo(tree).files().keySet()) {

@@ -20,15 +20,15 @@ import java.util.Set;
  * @param mm the process of the selected page
  * @param va the virtual address of the selected page
  */
-public record Surroundings(Machine machine, MmId mm, Va va) {
+public record SelectedPage(Machine machine, MmId mm, Va va) {
     /** If the machine has at most this many addresses, all of them count as near. */
     private static final int FEW_ADDRESSES = 4;
 
     /** Every page that can be selected: each address of each process. */
-    static List<Surroundings> all(Machine machine) {
-        List<Surroundings> pages = new ArrayList<>();
+    static List<SelectedPage> allPages(Machine machine) {
+        List<SelectedPage> pages = new ArrayList<>();
         for (MmId owner : machine.bounds().mmIds()) {
-            machine.bounds().vaIds().forEach(address -> pages.add(new Surroundings(machine, owner, address)));
+            machine.bounds().vaIds().forEach(address -> pages.add(new SelectedPage(machine, owner, address)));
         }
         return pages;
     }
@@ -38,7 +38,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
     }
 
     /** The process that a fork would create, or the selected process if all processes exist. */
-    public MmId child() {
+    public MmId nextChild() {
         return machine.bounds().mmIds().stream()
                 .filter(id -> !machine.alive(id))
                 .findFirst()
@@ -47,14 +47,14 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
 
     /**
      * Appends default values, such as {@code mm=A va=v0}, for the arguments that the user has omitted from a typed
-     * command. The defaults are the selected process and address, the {@link #child} for a fork, and the {@link #hole}
+     * command. The defaults are the selected process and address, the {@link #nextChild} for a fork, and the {@link #unmappedAddress}
      * as the target ({@code to}) of mremap.
      *
      * @param accepted the names of the arguments that the typed command takes
      * @param defaultable the arguments to fill in, from among {@code mm}, {@code va}, {@code child} and {@code to}
      */
-    public String complete(String line, List<String> accepted, String... defaultable) {
-        Map<String, Id> values = Map.of("mm", mm, "va", va, "child", child(), "to", hole());
+    public String appendDefaultArguments(String line, List<String> accepted, String... defaultable) {
+        Map<String, Id> values = Map.of("mm", mm, "va", va, "child", nextChild(), "to", unmappedAddress());
         StringBuilder complete = new StringBuilder(line);
         for (String name : defaultable) {
             if (accepted.contains(name) && !line.contains(" " + name + "=")) {
@@ -80,7 +80,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
      * Where mremap can move the page or its folio: the first address that is aligned for a folio, lies outside the
      * selected folio, and has no VMA in any process. Without such an address, returns the selected address.
      */
-    public Va hole() {
+    public Va unmappedAddress() {
         for (int index = 0; index < machine.bounds().vas(); index += folioPages()) {
             Va address = Va.of(index);
             if (!address.equals(folioStart())
@@ -91,9 +91,9 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return va;
     }
 
-    /** The near addresses: first the selected one, then its folio's start, a {@link #hole}, and some neighbours. */
-    public List<Va> addresses() {
-        Set<Va> addresses = new LinkedHashSet<>(List.of(va, folioStart(), hole()));
+    /** The near addresses: first the selected one, then its folio's start, a {@link #unmappedAddress}, and some neighbours. */
+    public List<Va> nearbyAddresses() {
+        Set<Va> addresses = new LinkedHashSet<>(List.of(va, folioStart(), unmappedAddress()));
         if (machine.bounds().vas() <= FEW_ADDRESSES) {
             addresses.addAll(machine.bounds().vaIds());
         } else if (machine.bounds().inRange(va, /* len= */ 2)) {
@@ -121,7 +121,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
     }
 
     /** The same page in a later state. */
-    Surroundings in(Machine later) {
-        return new Surroundings(later, mm, va);
+    SelectedPage inState(Machine later) {
+        return new SelectedPage(later, mm, va);
     }
 }

@@ -46,7 +46,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the design against the specification. Despite its name, the class {@link Question} is not a reviewer's question. It
  * holds the parameters of one exhaustive search.
  */
-public final class Answers {
+public final class ReviewAnswerer {
     private static final long SEED = 1;
 
     /** The budget of a random search for one bug. */
@@ -62,7 +62,7 @@ public final class Answers {
      * @param explorer runs an exhaustive search
      * @param stop cancels random searches; the remaining answers are inconclusive
      */
-    public Answers(Function<Question, ExplorationResult> explorer, Stop stop) {
+    public ReviewAnswerer(Function<Question, ExplorationResult> explorer, Stop stop) {
         this.explorer = explorer;
         this.stop = stop;
     }
@@ -83,7 +83,7 @@ public final class Answers {
             @Nullable Counterexample counterexample) {
 
         /** Whether the search covered every state. */
-        public boolean complete() {
+        public boolean isComplete() {
             return incompleteBecause == null;
         }
     }
@@ -115,7 +115,7 @@ public final class Answers {
                     answer = searchForBug(bug);
                 } else {
                     // A search stops at the first bug. So if a known bug would get in the way, search the fixed series.
-                    Design searched = concern.asPosted() ? design : review.rest();
+                    Design searched = concern.asPosted() ? design : review.fixedSeries();
                     answer = searchForAnyFailure(searched, concern.preset());
                 }
                 listener.accept(concern, answer);
@@ -131,7 +131,7 @@ public final class Answers {
      */
     private static @Nullable SeededBug bugToFind(Review review, Concern concern, Design design) {
         SeededBug bug = concern.bug();
-        return bug == null || design.equals(review.series()) ? bug : bug.of(design);
+        return bug == null || design.equals(review.postedSeries()) ? bug : bug.of(design);
     }
 
     /** Replays the bug's committed counterexample, and searches only if that does not show it. */

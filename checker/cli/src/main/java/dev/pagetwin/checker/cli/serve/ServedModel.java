@@ -33,11 +33,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param bug the id of the design's seeded bug (a deliberate mistake), or null
  * @param compare how the design is compared with the specification
  * @param bounds the size of the machine
- * @param steps the steps that are shown at first
+ * @param initialSteps the steps that are shown at first
  * @param moves the sequences of steps, such as whole system calls, that the user can take with one click
  */
-public record Opening(
-        Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> steps, Moves moves) {
+public record ServedModel(
+        Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> initialSteps, Moves moves) {
     /** The most steps of a run, however small the machine is. */
     private static final int MAX_STEPS = 1_000;
 
@@ -47,7 +47,7 @@ public record Opening(
      */
     private static final int MAX_ENTRIES = 150_000;
 
-    private Opening(Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> steps) {
+    private ServedModel(Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> steps) {
         this(design, bug, compare, bounds, steps, Moves.STEPS);
     }
 
@@ -60,11 +60,11 @@ public record Opening(
      * @throws BadInput if the file is malformed, or does not suit the design
      * @throws Unsupported if the run is too long for the web page
      */
-    public static Opening of(@Nullable Path file, @Nullable Design selected, Compare compare) {
+    public static ServedModel openFile(@Nullable Path file, @Nullable Design selected, Compare compare) {
         Design design = selected == null ? Designs.reference() : selected;
         if (file == null) {
             Bounds bounds = ServedMachineSizes.defaultMachineFor(design);
-            return new Opening(design, /* bug= */ null, compare, bounds, List.of()).validated();
+            return new ServedModel(design, /* bug= */ null, compare, bounds, List.of()).validated();
         }
         CexFiles.Input input = CexFiles.input(file);
         requireModelSteps(input);
@@ -73,21 +73,21 @@ public record Opening(
             // A step file may omit arguments, so run it to learn its exact steps and its machine.
             LiveRun run =
                     TakenSteps.of(input.name(), input.bytes(), design, compare).run();
-            return ofRun(new SizedRun(run.machine().bounds(), List.copyOf(run.ops())), design, compare);
+            return openRun(new SizedRun(run.machine().bounds(), List.copyOf(run.ops())), design, compare);
         }
-        return ofCounterexample(input, selected, compare).validated().enlarged();
+        return openCounterexample(input, selected, compare).validated().enlarged();
     }
 
-    /** Opens steps that the caller has chosen. Throws as {@link #of} does. */
-    public static Opening ofRun(SizedRun run, Design design, Compare compare) {
-        return new Opening(design, /* bug= */ null, compare, run.bounds(), run.ops())
+    /** Opens steps that the caller has chosen. Throws as {@link #openFile} does. */
+    public static ServedModel openRun(SizedRun run, Design design, Compare compare) {
+        return new ServedModel(design, /* bug= */ null, compare, run.bounds(), run.ops())
                 .validated()
                 .enlarged();
     }
 
     /** Returns a copy that offers other moves. */
-    public Opening with(Moves otherMoves) {
-        return new Opening(design, bug, compare, bounds, steps, otherMoves);
+    public ServedModel withMoves(Moves otherMoves) {
+        return new ServedModel(design, bug, compare, bounds, initialSteps, otherMoves);
     }
 
     /**
@@ -107,7 +107,7 @@ public record Opening(
     }
 
     /** Opens a counterexample on the design that the user has selected, or else on the design that the file names. */
-    private static Opening ofCounterexample(CexFiles.Input input, @Nullable Design selected, Compare compare) {
+    private static ServedModel openCounterexample(CexFiles.Input input, @Nullable Design selected, Compare compare) {
         Counterexample cex = input.steps().counterexample();
         if (selected != null) {
             // Refuse the counterexample's own design with other parameters, since it might pass for that reason alone.
@@ -117,7 +117,7 @@ public record Opening(
             // A deadlock or livelock shows only in the mode PROGRESS, so keep that mode if the counterexample has it.
             Compare comparison = cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare;
             // allOps() includes the final steps that read back and free all pages.
-            return new Opening(selected, /* bug= */ null, comparison, bounds, cex.allOps());
+            return new ServedModel(selected, /* bug= */ null, comparison, bounds, cex.allOps());
         }
         Design design = DesignTarget.designToRun(cex, /* selected= */ null);
         if (design == null) {
@@ -125,21 +125,21 @@ public record Opening(
         }
         // Compare states rather than only results, so that a difference shows at the step that causes it.
         Compare comparison = cex.compare() == Compare.RESULTS ? Compare.STATE : cex.compare();
-        return new Opening(design, cex.bug(), comparison, cex.bounds(), cex.ops());
+        return new ServedModel(design, cex.bug(), comparison, cex.bounds(), cex.ops());
     }
 
     /**
      * Checks that the design can boot on this machine and that the steps are not too many. Returns a copy without the
      * steps that follow a failure.
      */
-    private Opening validated() {
+    private ServedModel validated() {
         // The result is not needed. The call throws if the design does not suit this machine.
         boot(compare);
-        if (steps.size() > mostSteps()) {
-            throw new Unsupported("--serve: found " + steps.size() + " steps, expected at most " + mostSteps()
+        if (initialSteps.size() > maxSteps()) {
+            throw new Unsupported("--serve: found " + initialSteps.size() + " steps, expected at most " + maxSteps()
                     + " on a machine of this size");
         }
-        return new Opening(design, bug, compare, bounds, runInitialSteps().ops());
+        return new ServedModel(design, bug, compare, bounds, runInitialSteps().ops());
     }
 
     /**
@@ -148,11 +148,11 @@ public record Opening(
      * Returns this opening unchanged if the larger machine does not suit the design, or if the steps would run
      * differently on it.
      */
-    private Opening enlarged() {
+    private ServedModel enlarged() {
         Bounds largerBounds = ServedMachineSizes.enlarge(bounds);
-        Opening larger = new Opening(design, bug, compare, largerBounds, steps);
+        ServedModel larger = new ServedModel(design, bug, compare, largerBounds, initialSteps);
         boolean designSupportsSize = design.skipReason(largerBounds) == null;
-        boolean fits = designSupportsSize && steps.size() < larger.mostSteps();
+        boolean fits = designSupportsSize && initialSteps.size() < larger.maxSteps();
         if (!fits) {
             return this;
         }
@@ -162,7 +162,7 @@ public record Opening(
 
     /** Runs the initial steps from boot, up to the first failure. */
     private Run runInitialSteps() {
-        return Run.of(bounds, design, compare, steps);
+        return Run.of(bounds, design, compare, initialSteps);
     }
 
     /** Boots the specification and the design side by side, without any step. */
@@ -174,12 +174,12 @@ public record Opening(
         }
     }
 
-    int mostSteps() {
-        return mostSteps(bounds);
+    int maxSteps() {
+        return maxSteps(bounds);
     }
 
     /** The length of the longest run whose states fit on the web page. */
-    public static int mostSteps(Bounds bounds) {
+    public static int maxSteps(Bounds bounds) {
         return Math.min(MAX_STEPS, MAX_ENTRIES / ModelSize.stateEntries(bounds));
     }
 
@@ -187,7 +187,7 @@ public record Opening(
      * The sentence that says which rule the design's seeded bug breaks. It is read from the bug's committed
      * counterexample, and is empty if the design has no seeded bug.
      */
-    String why() {
+    String seededBugExplanation() {
         SeededBug seeded = bug == null ? null : SeededBugs.named(bug);
         return seeded == null
                 ? ""

@@ -9,14 +9,14 @@ import java.util.List;
 /**
  * The memory size and duration of a workload.
  *
- * @param pages data pages, 32 to 768
+ * @param dataPages data pages, 32 to 768
  * @param ratio data pages per tag storage page, 4 to 32; hardware uses 32, less gives as many blocks in a smaller model
- * @param block tag storage pages per block, 1 to 4
+ * @param pagesPerBlock tag storage pages per block, 1 to 4
  * @param ticks random process actions after start-up, 1 to 100,000
  */
-public record Size(int pages, int ratio, int block, int ticks) {
+public record WorkloadSize(int dataPages, int ratio, int pagesPerBlock, int ticks) {
     /** The default; it runs in tens of seconds. */
-    public static final Size DEFAULT = new Size(128, 8, 1, 150);
+    public static final WorkloadSize DEFAULT = new WorkloadSize(128, 8, 1, 150);
 
     /** The number of processes, excluding their parent, which maps no memory. */
     public static final int PROGRAMS = 8;
@@ -28,10 +28,10 @@ public record Size(int pages, int ratio, int block, int ticks) {
     private static final int MAX_TICKS = 100_000;
 
     /** @throws IllegalArgumentException if a value is out of range; the message gives the range */
-    public Size {
-        check("pages", pages, MIN_PAGES, MAX_PAGES);
+    public WorkloadSize {
+        check("pages", dataPages, MIN_PAGES, MAX_PAGES);
         check("ratio", ratio, MIN_RATIO, Region.RATIO);
-        check("block", block, 1, LARGEST_BLOCK);
+        check("block", pagesPerBlock, 1, LARGEST_BLOCK);
         check("ticks", ticks, 1, MAX_TICKS);
     }
 
@@ -43,28 +43,28 @@ public record Size(int pages, int ratio, int block, int ticks) {
 
     /** Pages of tag storage. */
     public int tagPages() {
-        int dataPagesPerBlock = ratio * block;
-        return (pages + dataPagesPerBlock - 1) / dataPagesPerBlock * block;
+        int dataPagesPerBlock = ratio * pagesPerBlock;
+        return (dataPages + dataPagesPerBlock - 1) / dataPagesPerBlock * pagesPerBlock;
     }
 
     /** All pages. */
-    public int all() {
-        return pages + tagPages();
+    public int totalPages() {
+        return dataPages + tagPages();
     }
 
     /** Pages in each process's VMA. Together the VMAs overcommit memory by about an eighth. */
     public int vmaPages() {
-        return all() * 9 / 8 / PROGRAMS + 1;
+        return totalPages() * 9 / 8 / PROGRAMS + 1;
     }
 
     /** The model's dimensions for this size. */
     public Bounds bounds(Claim claim) {
         // The data pages start at PFN 0, and the tag storage follows them.
-        Region region = new Region(0, pages, pages, tagPages(), block, ratio);
+        Region region = new Region(0, dataPages, dataPages, tagPages(), pagesPerBlock, ratio);
         return new Bounds(
                         PROGRAMS + 1,
                         vmaPages(),
-                        all(),
+                        totalPages(),
                         /* slots= */ 1,
                         /* granules= */ 1,
                         /* tags= */ 2,

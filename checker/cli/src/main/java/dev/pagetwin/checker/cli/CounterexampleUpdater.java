@@ -20,13 +20,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * bounds or another comparison mode. If both have the same steps, the file is refreshed and keeps its hand-written
  * description.
  */
-final class Bless {
+final class CounterexampleUpdater {
     private final Path directory;
     /** The files that exist before the search. */
     private final Map<String, CexFile> committedByBugId = new LinkedHashMap<>();
 
     /** Reads the existing files, so that errors appear before the search. */
-    Bless(Path directory, List<SeededBug> bugs) {
+    CounterexampleUpdater(Path directory, List<SeededBug> bugs) {
         this.directory = directory;
         Output.checkWritable(directory);
         for (SeededBug bug : bugs) {
@@ -42,9 +42,9 @@ final class Bless {
     }
 
     /** Writes the file if it is missing or differs in more than prose, and returns a status message. */
-    String bless(SeededBug bug, Counterexample found) {
+    String update(SeededBug bug, Counterexample found) {
         CexFile old = committedByBugId.get(bug.id());
-        Counterexample written = old == null ? found : merged(old.counterexample(), found);
+        Counterexample written = old == null ? found : chooseReplacement(old.counterexample(), found);
         if (written == null) {
             return "kept: as short, other steps";
         }
@@ -59,7 +59,7 @@ final class Bless {
     }
 
     /** The replacement, or null to keep the old file. */
-    private static @Nullable Counterexample merged(Counterexample old, Counterexample found) {
+    private static @Nullable Counterexample chooseReplacement(Counterexample old, Counterexample found) {
         if (!sameSteps(old, found)) {
             boolean isShorter = found.steps().size() < old.steps().size();
             boolean replacesOld = isShorter || !sameMachine(old, found);
