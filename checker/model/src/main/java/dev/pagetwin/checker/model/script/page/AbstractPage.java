@@ -1,24 +1,16 @@
 package dev.pagetwin.checker.model.script.page;
 
-import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Prot;
-import dev.pagetwin.spec.state.Folio;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Offset;
-import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.Pte;
-import dev.pagetwin.spec.state.SlotId;
-import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The state of one virtual page of one process: its PTE, and the folio and swap slot that the PTE leads to. Both the
- * model and a running kernel can produce this form, so it is used to compare the two, and to print either.
+ * model ({@link ModelPages}) and a running kernel can produce this form, so it is used to compare the two, and to print
+ * either.
  *
  * <p>It leaves out details in which the two may differ: the numbers of frames and slots, data and tag values, and young
  * bits. {@code PTE_CONT} and the dirty bits are there only if the caller adds them.
@@ -113,67 +105,6 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
     /** A page whose PTE is not present; {@code resident} says whether its content is in memory anyway. */
     public static AbstractPage absent(Entry pte, boolean resident) {
         return of(pte, resident ? Backing.RESIDENT : Backing.NO_FOLIO);
-    }
-
-    /** The state of an address in the model. Every address of a process that does not exist is {@link #EMPTY}. */
-    public static AbstractPage of(Machine m, MmId mm, Va va) {
-        if (!m.alive(mm)) {
-            return EMPTY;
-        }
-        Pte pte = m.mm(mm).ptes().get(va);
-        boolean isPmdMapped = m.mm(mm).leafOf(va) != null;
-        if (pte instanceof Pte.Present present) {
-            return ofPresentPte(m, present).with(Flag.PMD, isPmdMapped);
-        }
-        if (pte instanceof Pte.Zero zero) {
-            return of(Entry.of(zero.prot()), Backing.ZERO_PAGE).with(Flag.TAGGED_PTE, zero.tagged() && zero.readable());
-        }
-        if (pte instanceof Pte.Swap swap) {
-            boolean isInSwapCache = m.cachedAt(swap.slot()) != null;
-            return absent(Entry.SWAP_ENTRY, /* resident= */ isInSwapCache)
-                    .with(Flag.EXCLUSIVE, swap.exclusive())
-                    .withSlot(m, swap.slot());
-        }
-        if (pte instanceof Pte.Migration migration) {
-            // Only an anonymous page can be exclusive. A shmem page is recognised by its file offset.
-            boolean isAnonymous = m.offset(mm, va) == null;
-            boolean exclusive = migration.exclusive() && isAnonymous;
-            return absent(Entry.MIGRATION_ENTRY, /* resident= */ true)
-                    .with(Flag.EXCLUSIVE, exclusive)
-                    .with(Flag.PMD, isPmdMapped);
-        }
-        // There is no PTE. If the address maps shmem, it has a file offset, and its page may still be in memory.
-        Offset offset = m.offset(mm, va);
-        return absent(Entry.NO_PTE, /* resident= */ offset != null && isResident(m, offset));
-    }
-
-    private static AbstractPage ofPresentPte(Machine m, Pte.Present pte) {
-        Pfn page = pte.page();
-        Folio folio = m.folio(page);
-        Backing anonymous = folio.lazyFree() ? Backing.LAZYFREE : Backing.ANON;
-        return of(Entry.of(pte.prot()), m.file().holds(page) ? Backing.SHMEM : anonymous)
-                .with(Flag.TAGGED_PTE, pte.exposesTags())
-                .with(Flag.LARGE, folio.large())
-                .with(Flag.EXCLUSIVE, m.page(page).exclusive())
-                .with(Flag.MTE_TAGGED, m.page(page).tagged())
-                .with(Flag.SWAP_CACHE, folio.cached())
-                .withMapcount(m.mappings(page))
-                .withSlot(m, m.slotOf(page));
-    }
-
-    /** Whether the shmem page at this offset is in the page cache or in the swap cache. */
-    private static boolean isResident(Machine m, Offset offset) {
-        SlotId slot = m.file().swapped(offset);
-        return m.file().resident(offset) != null || (slot != null && m.cachedAt(slot) != null);
-    }
-
-    /** This page with the swap count and saved tags that a slot has in the model; unchanged if the slot is null. */
-    private AbstractPage withSlot(Machine m, @Nullable SlotId slot) {
-        if (slot == null) {
-            return this;
-        }
-        int swapEntries = m.users(slot);
-        return withSlot(swapEntries, /* savedTags= */ m.tagStore().saved().has(slot));
     }
 
     /** This page with a swap slot that has this swap count. */

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.ArgumentValues;
+import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
@@ -12,6 +12,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,16 +22,6 @@ import java.util.Set;
  * Chooses the size of the model machine for a {@link StepFile} (a file of hand-written steps) that does not name a
  * predefined machine. The machine must hold everything that the steps name or allocate. For example, a step with
  * {@code mm=B va=v3} needs two processes and four virtual pages.
- *
- * <p>The sizes are kept in a map under the names that they have on a file's {@code bounds} line:
- *
- * <ul>
- *   <li>{@code mms}, {@code vas}, {@code pages}, {@code slots} and {@code devices} count the processes, the virtual
- *       pages of each process, the frames, the swap slots and the swap devices;
- *   <li>{@code granules} counts the tags in a page, and {@code offsets} the pages of the shmem file;
- *   <li>{@code tags} and {@code data} count the distinct values of a tag and of a page's data;
- *   <li>{@code order} is the largest folio order, and {@code cont} the number of PTEs in a contpte block.
- * </ul>
  *
  * <p>{@link #of} raises the sizes in stages: for the arguments that steps give, for the file's own settings, for the
  * arguments that steps omit, and for a {@code finish} line, which finishes the calls in progress. Then it rounds the
@@ -62,10 +53,7 @@ final class InferredBounds {
     /** The groups of operations (paths) that need large folios. */
     private static final Set<String> LARGE_PATHS = Set.of("large", "large-swap-in", "pmd", "collapse", "split");
 
-    /** What {@link #sizeNameOf} returns for an argument that no size limits. */
-    private static final String NO_SIZE = "";
-
-    private final Map<String, Integer> sizes = new HashMap<>();
+    private final Map<MachineSize, Integer> sizes = new EnumMap<>(MachineSize.class);
 
     private InferredBounds() {}
 
@@ -90,15 +78,19 @@ final class InferredBounds {
             inferred.leaveRoomToFinish(steps);
         }
         inferred.roundUpAll();
-        return inferred.sizes;
+        Map<String, Integer> sizesByKey = new HashMap<>();
+        inferred.sizes.forEach((size, value) -> sizesByKey.put(size.key(), value));
+        return sizesByKey;
     }
 
     private void includeMinimum() {
-        for (String name : List.of("mms", "vas", "pages", "slots", "granules")) {
-            raiseTo(name, 1);
-        }
-        raiseTo("tags", 2);
-        raiseTo("data", 2);
+        raiseTo(MachineSize.MMS, 1);
+        raiseTo(MachineSize.VAS, 1);
+        raiseTo(MachineSize.PAGES, 1);
+        raiseTo(MachineSize.SLOTS, 1);
+        raiseTo(MachineSize.GRANULES, 1);
+        raiseTo(MachineSize.TAGS, 2);
+        raiseTo(MachineSize.DATA, 2);
     }
 
     /**
@@ -106,7 +98,7 @@ final class InferredBounds {
      * stale tag could not be told from a stored tag.
      */
     private void addSpareTag() {
-        raiseTo("tags", Math.min(sizes.getOrDefault("tags", 2) + 1, LARGEST.tags()));
+        raiseTo(MachineSize.TAGS, Math.min(sizes.getOrDefault(MachineSize.TAGS, 2) + 1, LARGEST.tags()));
     }
 
     /**
@@ -114,14 +106,14 @@ final class InferredBounds {
      * them.
      */
     private void includeSettings(Map<String, Word> settings) throws CexException {
-        includeSetting(settings, "cont", MAX_CONT);
-        if (sizes.containsKey("order")) {
+        includeSetting(settings, MachineSize.CONT, MAX_CONT);
+        if (sizes.containsKey(MachineSize.ORDER)) {
             // The steps use large folios. Make these folios at least as large as a contpte block.
-            int blockOrder = Integer.numberOfTrailingZeros(sizes.getOrDefault("cont", 1));
-            raiseTo("order", Math.min(blockOrder, Bounds.MAX_ORDER));
+            int blockOrder = Integer.numberOfTrailingZeros(sizes.getOrDefault(MachineSize.CONT, 1));
+            raiseTo(MachineSize.ORDER, Math.min(blockOrder, Bounds.MAX_ORDER));
         }
-        includeSetting(settings, "order", Bounds.MAX_ORDER);
-        includeSetting(settings, "devices", MAX_DEVICES);
+        includeSetting(settings, MachineSize.ORDER, Bounds.MAX_ORDER);
+        includeSetting(settings, MachineSize.DEVICES, MAX_DEVICES);
     }
 
     /**
@@ -129,48 +121,50 @@ final class InferredBounds {
      */
     private void roundUpAll() {
         // Both a folio and a contpte block must fit a whole number of times.
-        int alignment = Math.max(folioPages(), sizes.getOrDefault("cont", 1));
-        int devices = sizes.getOrDefault("devices", 1);
+        int alignment = Math.max(folioPages(), sizes.getOrDefault(MachineSize.CONT, 1));
+        int devices = sizes.getOrDefault(MachineSize.DEVICES, 1);
         // With a unit of 1, this only caps the number of processes.
-        roundUp("mms", /* unit= */ 1, LARGEST.mms());
-        roundUp("vas", alignment, LARGEST.vas());
-        roundUp("pages", alignment, LARGEST.pages());
-        roundUp("slots", devices * folioPages(), LARGEST.slots());
+        roundUp(MachineSize.MMS, /* unit= */ 1, LARGEST.mms());
+        roundUp(MachineSize.VAS, alignment, LARGEST.vas());
+        roundUp(MachineSize.PAGES, alignment, LARGEST.pages());
+        roundUp(MachineSize.SLOTS, devices * folioPages(), LARGEST.slots());
         // Remove the entry if its value is 1. One device is the default, which a bounds line omits.
-        sizes.remove("devices", 1);
+        sizes.remove(MachineSize.DEVICES, 1);
     }
 
-    private void includeSetting(Map<String, Word> settings, String name, int max) throws CexException {
-        Word given = settings.get(name);
+    private void includeSetting(Map<String, Word> settings, MachineSize size, int max) throws CexException {
+        Word given = settings.get(size.key());
         if (given != null) {
             // Parse the word as a number from 1 to max.
-            sizes.put(name, given.parseNumber(1, max));
+            sizes.put(size, given.parseNumber(1, max));
         }
     }
 
     /** Makes room for each id, value and range that a step names. */
     private void includeGiven(WrittenStep step) throws CexException {
         if (LARGE_PATHS.contains(step.kind().path())) {
-            raiseTo("order", 1);
+            raiseTo(MachineSize.ORDER, 1);
         }
         if (step.kind().type() == TagRange.class) {
             // This operation tags one of several named parts of a page. The parts differ only with enough granules.
-            raiseTo("granules", 4);
+            raiseTo(MachineSize.GRANULES, 4);
         }
         int length = rangeLength(step);
         for (OpKind.Arg arg : step.kind().args()) {
             int value = givenNumber(step, arg);
-            String size = sizeNameOf(arg);
-            switch (size) {
-                case NO_SIZE -> {}
+            MachineSize size = MachineSize.limiting(arg);
+            if (arg.name().equals("objects")) {
                 // This argument divides a page into objects, each with its own tag. So each needs a granule.
-                case "objects" -> raiseTo("granules", value);
+                raiseTo(MachineSize.GRANULES, value);
+            } else if (size == MachineSize.VAS || size == MachineSize.OFFSETS) {
                 // The value is the start of a range, and the whole range must fit.
-                case "vas", "offsets" -> raiseTo(size, value + length);
+                raiseTo(size, value + length);
+            } else if (size == MachineSize.ORDER) {
                 // An operation with an order works on large folios, which have at least order 1.
-                case "order" -> raiseTo(size, Math.max(1, value));
+                raiseTo(size, Math.max(1, value));
+            } else if (size != null) {
                 // Ids and values count from 0.
-                default -> raiseTo(size, value + 1);
+                raiseTo(size, value + 1);
             }
         }
     }
@@ -178,15 +172,16 @@ final class InferredBounds {
     /** Adds room for what a step omits: it may need a new page, slot, child process or destination range. */
     private void includeOmitted(WrittenStep step) throws CexException {
         for (OpKind.Arg arg : step.kind().args()) {
-            if (step.arguments().containsKey(arg.name())) {
+            MachineSize size = MachineSize.limiting(arg);
+            if (size == null || step.arguments().containsKey(arg.name())) {
                 continue;
             }
             if (arg.type() == Pfn.class || arg.type() == SlotId.class) {
                 // The step may allocate frames or slots for a whole folio.
-                increase(sizeNameOf(arg), folioPages());
+                increase(size, folioPages());
             } else if (arg.name().equals("child") || arg.name().equals("to")) {
                 // A fork needs one more process, since its length is 1. An mremap needs addresses for its whole range.
-                increase(sizeNameOf(arg), rangeLength(step));
+                increase(size, rangeLength(step));
             }
         }
     }
@@ -195,28 +190,9 @@ final class InferredBounds {
      * Adds frames for a {@code finish} line. To finish a call, the kernel may swap in or copy each page that is mapped.
      */
     private void leaveRoomToFinish(List<WrittenStep> steps) {
-        int addresses = sizes.getOrDefault("mms", 1) * sizes.getOrDefault("vas", 1);
+        int addresses = sizes.getOrDefault(MachineSize.MMS, 1) * sizes.getOrDefault(MachineSize.VAS, 1);
         // The estimate is one folio for each step, but no more than one frame for each address.
-        increase("pages", Math.min(addresses, steps.size() * folioPages()));
-    }
-
-    /** The name of the size that limits an argument, or {@link #NO_SIZE}. */
-    private static String sizeNameOf(OpKind.Arg arg) {
-        return switch (arg.name()) {
-            case "mm", "child" -> "mms";
-            case "off" -> "offsets";
-            case "slot" -> "slots";
-            case "device" -> "devices";
-            case "granule" -> "granules";
-            case "tag" -> "tags";
-            case "data", "order", "objects" -> arg.name();
-            default -> {
-                if (arg.type() == Pfn.class) {
-                    yield "pages";
-                }
-                yield arg.type() == Va.class ? "vas" : NO_SIZE;
-            }
-        };
+        increase(MachineSize.PAGES, Math.min(addresses, steps.size() * folioPages()));
     }
 
     /**
@@ -252,20 +228,20 @@ final class InferredBounds {
     }
 
     private int folioPages() {
-        return 1 << sizes.getOrDefault("order", 0);
+        return 1 << sizes.getOrDefault(MachineSize.ORDER, 0);
     }
 
-    private void increase(String name, int amount) {
-        sizes.merge(name, amount, Integer::sum);
+    private void increase(MachineSize size, int amount) {
+        sizes.merge(size, amount, Integer::sum);
     }
 
-    private void raiseTo(String name, int size) {
-        sizes.merge(name, size, Math::max);
+    private void raiseTo(MachineSize size, int minimum) {
+        sizes.merge(size, minimum, Math::max);
     }
 
     /** Rounds a size up to a multiple of the unit, but not beyond the maximum. */
-    private void roundUp(String name, int unit, int max) {
-        int units = (sizes.getOrDefault(name, 1) + unit - 1) / unit;
-        sizes.put(name, Math.min(units, max / unit) * unit);
+    private void roundUp(MachineSize size, int unit, int max) {
+        int units = (sizes.getOrDefault(size, 1) + unit - 1) / unit;
+        sizes.put(size, Math.min(units, max / unit) * unit);
     }
 }

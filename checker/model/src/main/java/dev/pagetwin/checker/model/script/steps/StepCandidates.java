@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.ArgumentValues;
+import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Line;
 import dev.pagetwin.checker.model.cex.RaceReader;
 import dev.pagetwin.checker.model.cex.ReplayCost;
@@ -11,15 +11,12 @@ import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
-import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
-import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Race;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.op.fork.Pin;
-import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -32,9 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Completes a hand-written step. A line of a {@link StepFile} may omit arguments, such as the frame that a fault
- * allocates. This class holds the values to try for each argument: the value on the line, or else the argument's
- * defaults in order of preference. Each combination of values is a <em>candidate</em> operation, and {@link #choose}
- * picks the first that suits the current state.
+ * allocates. This class holds the values to try for each argument: the value on the line, or else the
+ * {@link ArgumentDefaults}. Each combination of values is a <em>candidate</em> operation, and {@link #choose} picks the
+ * first that suits the current state.
  *
  * <p>A candidate is <em>possible</em> if the specification does not reject it. If none is possible, the <em>nearest
  * miss</em> is chosen, so that the error message gives a useful reason. The nearest miss is the first candidate that is
@@ -44,10 +41,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * whether the release has an operation.
  */
 public final class StepCandidates {
-    /** The arguments that default to their first value, whether or not the step is then possible. */
-    private static final Set<String> DEFAULT_TO_FIRST_VALUE =
-            Set.of("mm", "va", "len", "granule", "tag", "data", "mte", "busy", "races");
-
     /** The rejections that usually say only that another page, slot or child should have been chosen. */
     private static final Set<Rejection> WRONG_CHOICE = Set.of(
             Rejection.PAGE_FREE,
@@ -94,7 +87,7 @@ public final class StepCandidates {
                 // Falling back to a read pin would hide the mistake.
                 values.add(true);
             } else if (given == null) {
-                values.addAll(defaults(arg, bounds));
+                values.addAll(ArgumentDefaults.valuesToTry(arg, bounds));
             } else {
                 // The line gives the value, so parse it.
                 values.add(new ArgumentValues(arg, bounds).readHandWritten(given));
@@ -165,28 +158,6 @@ public final class StepCandidates {
         return reason != null && !WRONG_CHOICE.contains(reason);
     }
 
-    /** The values to try for an omitted argument. Writes come before reads, and large folios before small ones. */
-    private static List<@Nullable Object> defaults(OpKind.Arg arg, Bounds bounds) {
-        List<@Nullable Object> values = new ArrayList<>(arg.domain(bounds));
-        // Null stands for page=none or slot=none, an injected allocation failure, which is never a default.
-        values.removeIf(value -> value == null);
-        // An Op.Alloc says which allocations fail, and by default none does. An argument with an implied value is an
-        // option that lines normally leave out.
-        boolean triesOnlyFirstValue =
-                DEFAULT_TO_FIRST_VALUE.contains(arg.name()) || arg.type() == Op.Alloc.class || arg.implied() != null;
-        if (triesOnlyFirstValue) {
-            return values.subList(0, 1);
-        }
-        if (arg.type() == Prot.class) {
-            // An omitted protection means read and write.
-            values.removeIf(value -> value != Prot.RW);
-        } else if (arg.name().equals("write") || arg.name().equals("order")) {
-            // The values are listed as false before true, and small orders before large orders.
-            Collections.reverse(values);
-        }
-        return values;
-    }
-
     /**
      * Picks a candidate by the first of these rules that applies:
      *
@@ -204,7 +175,7 @@ public final class StepCandidates {
             chosen = firstMatching(inRelease.and(op -> op.guard(machine) == rejected.reason()));
         }
         if (chosen == null) {
-            chosen = firstMatching(inRelease.and(op -> isPossible(op, machine)));
+            chosen = firstPossible(machine, inRelease);
         }
         if (chosen == null) {
             chosen = firstMatching(inRelease.and(op -> isNearMiss(op, machine)));
@@ -215,41 +186,10 @@ public final class StepCandidates {
         return chosen == null ? candidate(0) : chosen;
     }
 
-    /**
-     * Lists, for an error message, one possible step of each kind of operation. Every location is tried, and the other
-     * arguments take their defaults.
-     */
-    static List<String> possible(Machine machine, Predicate<Op> inRelease) {
-        List<String> steps = new ArrayList<>();
-        for (OpKind kind : Ops.KINDS) {
-            List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
-            for (OpKind.Arg arg : kind.args()) {
-                valuesByArgument.add(isLocation(arg) ? arg.domain(machine.bounds()) : defaults(arg, machine.bounds()));
-            }
-            Op op = new StepCandidates(kind, valuesByArgument, /* race= */ null)
-                    .firstMatching(inRelease.and(candidate -> isPossible(candidate, machine)));
-            if (op != null) {
-                steps.add(abbreviated(op));
-            }
-        }
-        return steps;
-    }
-
-    /** Whether the argument says where a step acts: in which process, at which address, or on which swap device. */
-    private static boolean isLocation(OpKind.Arg arg) {
-        return Set.of("mm", "va", "device").contains(arg.name());
-    }
-
-    /** The name of a step, and its process, address and device unless they are the default. */
-    static String abbreviated(Op op) {
-        StringBuilder text = new StringBuilder(Ops.kindOf(op).name());
-        for (OpKind.Arg arg : Ops.kindOf(op).args()) {
-            // The default is the first process, address or device, which has index 0.
-            if (isLocation(arg) && arg.of(op) instanceof Id id && id.index() > 0) {
-                text.append(' ').append(arg.name()).append('=').append(id.symbol());
-            }
-        }
-        return text.toString();
+    /** The first candidate that the modelled release has and the specification allows; null if there is none. */
+    @Nullable
+    Op firstPossible(Machine machine, Predicate<Op> inRelease) {
+        return firstMatching(inRelease.and(op -> isPossible(op, machine)));
     }
 
     private @Nullable Op firstMatching(Predicate<Op> test) {

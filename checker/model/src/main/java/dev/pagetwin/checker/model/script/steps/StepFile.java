@@ -3,7 +3,6 @@ package dev.pagetwin.checker.model.script.steps;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Line;
-import dev.pagetwin.checker.model.cex.OldSteps;
 import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.WordCursor;
@@ -13,11 +12,9 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.catalog.Ops;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * A parsed step file: a hand-written list of model operations, one on each line, that gives one exact interleaving.
@@ -36,12 +33,6 @@ import java.util.regex.Pattern;
 public final class StepFile {
     public static final String EXTENSION = ".steps";
 
-    /** The line before and after the steps of a counterexample. */
-    private static final String SEPARATOR = "---";
-
-    /** The rest of a wrapped line is indented, and begins with an argument or the result. */
-    private static final Pattern CONTINUATION = Pattern.compile(" +[a-z]*=");
-
     private final String name;
     private final StepSettings settings;
     private final Bounds bounds;
@@ -59,7 +50,8 @@ public final class StepFile {
             // A bulk step is a whole system call on a range of pages. The machine's size is not inferred for such a
             // step.
             if (WrittenStep.isBulk(step.kind()) && !settings.hasBounds()) {
-                throw new CexException(name, step.line(), 1, "a bulk step needs the bounds line of its counterexample");
+                throw new CexException(
+                        name, step.line(), /* column= */ 1, "a bulk step needs the bounds line of its counterexample");
             }
             candidates.add(StepCandidates.of(step, bounds, name));
         }
@@ -68,7 +60,7 @@ public final class StepFile {
     /** Whether the text has a step, and nothing but steps, settings and comments. */
     public static boolean hasOnlySteps(byte[] bytes) {
         boolean hasStep = false;
-        for (Line line : readLines("", bytes)) {
+        for (Line line : StepFileLines.read(/* name= */ "", bytes)) {
             String keyword = keyword(line.words()).text();
             if (Ops.named(keyword) != null) {
                 hasStep = true;
@@ -82,11 +74,12 @@ public final class StepFile {
     /** @throws CexException if a line is malformed, a setting follows a step, or the file has no step or is too long */
     public static StepFile parse(String name, byte[] bytes) throws CexException {
         if (bytes.length > Texts.MAX_FILE_BYTES) {
-            throw new CexException(name, 1, 1, "the file has more than " + Texts.MAX_FILE_BYTES + " bytes");
+            throw new CexException(
+                    name, /* line= */ 1, /* column= */ 1, "the file has more than " + Texts.MAX_FILE_BYTES + " bytes");
         }
         StepSettings settings = new StepSettings(name);
         List<WrittenLine> steps = new ArrayList<>();
-        for (Line line : readLines(name, bytes)) {
+        for (Line line : StepFileLines.read(name, bytes)) {
             WordCursor words = line.words();
             Word keyword = keyword(words);
             // A wrapped line has one piece for each line of the file. Errors name the first.
@@ -105,51 +98,10 @@ public final class StepFile {
             }
         }
         if (steps.isEmpty() || steps.size() > Texts.MAX_STEPS) {
-            throw new CexException(name, 1, 1, steps.size() + " steps", "1 to " + Texts.MAX_STEPS);
+            throw new CexException(
+                    name, /* line= */ 1, /* column= */ 1, steps.size() + " steps", "1 to " + Texts.MAX_STEPS);
         }
         return new StepFile(name, settings, steps);
-    }
-
-    /**
-     * The lines that are not blank, without their comments. Wrapped lines are joined, and a counterexample's footer is
-     * left out.
-     */
-    private static List<Line> readLines(String name, byte[] bytes) {
-        List<Line> lines = new ArrayList<>();
-        int number = 0;
-        for (String row : new String(bytes, StandardCharsets.UTF_8).lines().toList()) {
-            number++;
-            String withoutComment = row.split("#", 2)[0];
-            String text = Texts.printable(withoutComment.replace('\t', ' ').stripTrailing());
-            // A separator after the first step starts the footer. A separator before the first step is skipped.
-            if (text.equals(SEPARATOR) && !lines.stream().allMatch(StepFile::isSetting)) {
-                break;
-            }
-            if (text.isEmpty() || text.equals(SEPARATOR)) {
-                continue;
-            }
-            if (!lines.isEmpty() && CONTINUATION.matcher(text).lookingAt()) {
-                lines.add(joined(lines.remove(lines.size() - 1), text, number));
-            } else {
-                lines.add(new Line(name, text, List.of(new Line.Piece(/* at= */ 0, number, /* before= */ 0))));
-            }
-        }
-        // Accept the spellings of earlier versions.
-        return lines.stream().map(OldSteps::inCurrentSyntax).toList();
-    }
-
-    private static boolean isSetting(Line line) {
-        return StepSettings.KEYWORDS.contains(line.words().next().text());
-    }
-
-    /** Appends a continuation to its line. The new piece records its line number and column, for error messages. */
-    private static Line joined(Line start, String continuation, int number) {
-        String rest = continuation.stripLeading();
-        List<Line.Piece> pieces = new ArrayList<>(start.pieces());
-        int offsetInJoinedText = start.text().length() + 1;
-        int indentation = continuation.length() - rest.length();
-        pieces.add(new Line.Piece(offsetInJoinedText, number, indentation));
-        return new Line(start.file(), start.text() + " " + rest, pieces);
     }
 
     /** The first word after the optional step number. */

@@ -76,7 +76,7 @@ public final class StepRefusals {
             if (fault == null) {
                 return List.of();
             }
-            lines.add(StepCandidates.abbreviated(fault));
+            lines.add(StepSuggestions.abbreviated(fault));
             machine = fault.apply(machine).machine();
         }
         return lines;

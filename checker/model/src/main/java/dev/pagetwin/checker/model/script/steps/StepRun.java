@@ -70,9 +70,10 @@ final class StepRun {
             String advice = StepRefusals.advice(op, run.machine());
             String problem =
                     OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text() + ")";
-            throw advice == null
-                    ? impossible(step, problem)
-                    : new BadInput(List.of(place(step) + problem, place(step) + advice));
+            if (advice == null) {
+                throw impossible(step, problem);
+            }
+            throw new BadInput(List.of(place(step) + problem, place(step) + advice));
         }
         if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
             throw new BadInput(
@@ -83,7 +84,7 @@ final class StepRun {
 
     /** The error for a step that cannot run, with a list of the steps that could. */
     private BadInput impossible(WrittenStep step, String reason) {
-        List<String> possible = StepCandidates.possible(run.machine(), inRelease);
+        List<String> possible = StepSuggestions.possibleSteps(run.machine(), inRelease);
         return new BadInput(
                 List.of(place(step) + reason, place(step) + "possible here: " + String.join(", ", possible)));
     }

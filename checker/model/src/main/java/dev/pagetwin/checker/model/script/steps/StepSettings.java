@@ -86,7 +86,6 @@ final class StepSettings {
         // this conflict itself.
         Word scrubOrRegions = profile.containsKey("scrub") ? profile.get("scrub") : sizes.get("regions");
         if (scrubOrRegions != null) {
-
             BoundsReader.requireStorageForScrub(bounds, scrubOrRegions);
         }
         Word claim = profile.get("claim");

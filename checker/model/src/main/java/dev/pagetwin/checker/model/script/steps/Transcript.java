@@ -1,8 +1,9 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.cex.CexPrinter;
+import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.script.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.ModelPages;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
@@ -10,6 +11,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -74,33 +76,52 @@ public final class Transcript {
 
     /** Prints the pages whose state has changed. Adjacent pages that change to the same state share a line. */
     private void showChanges() {
-        Machine machine = twin.machine();
-        for (MmId mm : machine.bounds().mmIds()) {
-            List<String> now = machine.bounds().vaIds().stream()
-                    .map(va -> AbstractPage.of(machine, mm, va)
-                            // Only the implementation knows whether a PTE has PTE_CONT.
-                            .with(AbstractPage.Flag.CONT, twin.implementation().isFolded(mm, va))
-                            .toString())
-                    .toList();
+        for (MmId mm : twin.machine().bounds().mmIds()) {
+            List<String> now = describePages(mm);
             List<String> before = lastShown.getOrDefault(mm, Collections.nCopies(now.size(), EMPTY));
             int first = 0;
             while (first < now.size()) {
-                String state = now.get(first);
-                int end = first;
-                // Extend the range over the pages that have just changed to this state. It stays empty if `first` is
-                // unchanged.
-                while (end < now.size()
-                        && now.get(end).equals(state)
-                        && !before.get(end).equals(state)) {
-                    end++;
+                int changedPages = countPagesChangedAlike(before, now, first);
+                if (changedPages == 0) {
+                    first++;
+                } else {
+                    showRange(mm, first, changedPages, now.get(first));
+                    first += changedPages;
                 }
-                if (end > first) {
-                    String range = Va.of(first) + (end == first + 1 ? "" : ".." + Va.of(end - 1));
-                    text.append("    # " + mm + " " + range + ": " + state + "\n");
-                }
-                first = Math.max(end, first + 1);
             }
             lastShown.put(mm, now);
         }
+    }
+
+    /** The current state of each page of a process, in words. */
+    private List<String> describePages(MmId mm) {
+        Machine machine = twin.machine();
+        List<String> descriptions = new ArrayList<>();
+        for (Va va : machine.bounds().vaIds()) {
+            AbstractPage page = ModelPages.pageAt(machine, mm, va);
+            // Only the implementation knows whether a PTE has PTE_CONT.
+            boolean hasPteCont = twin.implementation().isFolded(mm, va);
+            descriptions.add(page.with(AbstractPage.Flag.CONT, hasPteCont).toString());
+        }
+        return descriptions;
+    }
+
+    /** How many adjacent pages, starting at {@code first}, have changed to the same state; 0 if it is unchanged. */
+    private static int countPagesChangedAlike(List<String> before, List<String> now, int first) {
+        String newState = now.get(first);
+        int end = first;
+        while (end < now.size()) {
+            boolean hasChanged = !before.get(end).equals(now.get(end));
+            if (!hasChanged || !now.get(end).equals(newState)) {
+                break;
+            }
+            end++;
+        }
+        return end - first;
+    }
+
+    private void showRange(MmId mm, int first, int pageCount, String state) {
+        String range = Va.of(first) + (pageCount == 1 ? "" : ".." + Va.of(first + pageCount - 1));
+        text.append("    # " + mm + " " + range + ": " + state + "\n");
     }
 }

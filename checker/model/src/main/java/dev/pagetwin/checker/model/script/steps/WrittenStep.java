@@ -40,7 +40,9 @@ record WrittenStep(
         Map<String, Word> arguments = new HashMap<>();
         Word word = words.next();
         while (!word.isEndOfLine() && !word.is("=")) {
-            word.assignTo(arguments, word.text().startsWith(Raced.ARGUMENT + "=") ? List.of(Raced.ARGUMENT) : keys);
+            // Any step may have a race, which is not among the operation's own arguments.
+            boolean isRace = word.text().startsWith(Raced.ARGUMENT + "=");
+            word.assignTo(arguments, isRace ? List.of(Raced.ARGUMENT) : keys);
             word = words.next();
         }
         for (String key : keys) {
@@ -48,6 +50,7 @@ record WrittenStep(
                 throw word.unexpected(key + "=");
             }
         }
+        // The new length of an mremap, size=, defaults to its old length, len=.
         Word length = arguments.get("len");
         if (length != null && keys.contains("size")) {
             arguments.putIfAbsent("size", length);
@@ -82,8 +85,9 @@ record WrittenStep(
 
     /** Parses the expected result. Values from 10 to 15 may be written in decimal too, as in a litmus test. */
     private static Result result(Word phrase) throws CexException {
-        return phrase.text().matches("1[0-5]")
-                ? new Result.Value(Integer.parseInt(phrase.text()))
-                : StepReader.parseResult(phrase);
+        if (phrase.text().matches("1[0-5]")) {
+            return new Result.Value(Integer.parseInt(phrase.text()));
+        }
+        return StepReader.parseResult(phrase);
     }
 }

@@ -16,7 +16,7 @@ class AbstractPageTest {
     private static final Scenario OWNER = Scenario.boot().tagged(A, V0, P0);
 
     private static AbstractPage page(Scenario scenario) {
-        return AbstractPage.of(scenario.machine(), A, V0);
+        return ModelPages.pageAt(scenario.machine(), A, V0);
     }
 
     @Test
@@ -36,7 +36,7 @@ class AbstractPageTest {
         assertThat(page(OWNER.fork(A, B).protect(A, V0, Prot.NONE, true)))
                 .hasToString("prot-none anon PG_mte_tagged mapcount=2");
         assertThat(page(Scenario.boot())).isEqualTo(AbstractPage.EMPTY);
-        assertThat(AbstractPage.of(OWNER.machine(), B, V0)).isEqualTo(AbstractPage.EMPTY);
+        assertThat(ModelPages.pageAt(OWNER.machine(), B, V0)).isEqualTo(AbstractPage.EMPTY);
     }
 
     @Test

@@ -14,6 +14,7 @@ import dev.pagetwin.checker.model.report.diagram.Projection;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
 import dev.pagetwin.checker.model.script.page.AbstractPage;
 import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
+import dev.pagetwin.checker.model.script.page.ModelPages;
 import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
@@ -236,7 +237,7 @@ final class WorkloadModel {
                 Va va = Va.of(page);
                 // Null if the page is not mapped.
                 Pte.Present pte = machine.alive(mm) ? machine.mm(mm).present(va) : null;
-                pages.add(AbstractPage.of(machine, mm, va)
+                pages.add(ModelPages.pageAt(machine, mm, va)
                         .with(Flag.CONT, hasImplementation && reference.isFolded(mm, va))
                         .with(Flag.DIRTY_PTE, pte != null && pte.dirty())
                         .with(

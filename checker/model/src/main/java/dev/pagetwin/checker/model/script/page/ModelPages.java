@@ -1,0 +1,85 @@
+package dev.pagetwin.checker.model.script.page;
+
+import dev.pagetwin.checker.model.script.page.AbstractPage.Backing;
+import dev.pagetwin.checker.model.script.page.AbstractPage.Entry;
+import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Reads the state of one virtual page from a state of the specification, as an {@link AbstractPage}. The result is
+ * printed in the transcript of a step file, or compared with the page of a running kernel.
+ */
+public final class ModelPages {
+    private ModelPages() {}
+
+    /** The state of an address in the model. Every address of a process that does not exist is empty. */
+    public static AbstractPage pageAt(Machine m, MmId mm, Va va) {
+        if (!m.alive(mm)) {
+            return AbstractPage.EMPTY;
+        }
+        Pte pte = m.mm(mm).ptes().get(va);
+        boolean isPmdMapped = m.mm(mm).leafOf(va) != null;
+        if (pte instanceof Pte.Present present) {
+            return ofPresentPte(m, present).with(Flag.PMD, isPmdMapped);
+        }
+        if (pte instanceof Pte.Zero zero) {
+            return AbstractPage.of(Entry.of(zero.prot()), Backing.ZERO_PAGE)
+                    .with(Flag.TAGGED_PTE, zero.tagged() && zero.readable());
+        }
+        if (pte instanceof Pte.Swap swap) {
+            boolean isInSwapCache = m.cachedAt(swap.slot()) != null;
+            AbstractPage swapped = AbstractPage.absent(Entry.SWAP_ENTRY, /* resident= */ isInSwapCache)
+                    .with(Flag.EXCLUSIVE, swap.exclusive());
+            return withSlotState(swapped, m, swap.slot());
+        }
+        if (pte instanceof Pte.Migration migration) {
+            // Only an anonymous page can be exclusive. A shmem page is recognised by its file offset.
+            boolean isAnonymous = m.offset(mm, va) == null;
+            boolean exclusive = migration.exclusive() && isAnonymous;
+            return AbstractPage.absent(Entry.MIGRATION_ENTRY, /* resident= */ true)
+                    .with(Flag.EXCLUSIVE, exclusive)
+                    .with(Flag.PMD, isPmdMapped);
+        }
+        // There is no PTE. If the address maps shmem, it has a file offset, and its page may still be in memory.
+        Offset offset = m.offset(mm, va);
+        return AbstractPage.absent(Entry.NO_PTE, /* resident= */ offset != null && isResident(m, offset));
+    }
+
+    private static AbstractPage ofPresentPte(Machine m, Pte.Present pte) {
+        Pfn page = pte.page();
+        Folio folio = m.folio(page);
+        Backing anonymous = folio.lazyFree() ? Backing.LAZYFREE : Backing.ANON;
+        Backing backing = m.file().holds(page) ? Backing.SHMEM : anonymous;
+        AbstractPage mapped = AbstractPage.of(Entry.of(pte.prot()), backing)
+                .with(Flag.TAGGED_PTE, pte.exposesTags())
+                .with(Flag.LARGE, folio.large())
+                .with(Flag.EXCLUSIVE, m.page(page).exclusive())
+                .with(Flag.MTE_TAGGED, m.page(page).tagged())
+                .with(Flag.SWAP_CACHE, folio.cached())
+                .withMapcount(m.mappings(page));
+        return withSlotState(mapped, m, m.slotOf(page));
+    }
+
+    /** Whether the shmem page at this offset is in the page cache or in the swap cache. */
+    private static boolean isResident(Machine m, Offset offset) {
+        SlotId slot = m.file().swapped(offset);
+        return m.file().resident(offset) != null || (slot != null && m.cachedAt(slot) != null);
+    }
+
+    /** The page with the swap count and saved tags that a slot has in the model; unchanged if the slot is null. */
+    private static AbstractPage withSlotState(AbstractPage page, Machine m, @Nullable SlotId slot) {
+        if (slot == null) {
+            return page;
+        }
+        int swapEntries = m.users(slot);
+        return page.withSlot(swapEntries, /* savedTags= */ m.tagStore().saved().has(slot));
+    }
+}
