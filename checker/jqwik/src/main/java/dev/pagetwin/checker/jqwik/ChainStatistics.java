@@ -32,15 +32,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Counts what one jqwik property has tested, and compares that with what it should have tested.
  *
  * <p>A <em>run</em> is one sequence of kernel steps. It is either a chain of actions that jqwik has drawn, or a
- * sequence that pagetwin's own random search has generated ({@link SearchRunExecutor}). A <em>try</em> is one call of the
- * property's method by jqwik. A design is the implementation under test, a preset is a named size of the model, and a
- * gap is an unmet requirement, which fails the property. The class is used in three phases:
+ * sequence that pagetwin's own random search has generated ({@link SearchRunExecutor}). A <em>try</em> is one call of
+ * the property's method by jqwik. A design is the implementation under test, a preset is a named size of the model, and
+ * a gap is an unmet requirement, which fails the property. The class is used in three phases:
  *
  * <ol>
  *   <li>Before the runs, {@link TestSetup} states the requirements: presets, operations and designs to cover.
  *   <li>Each run reports its start, its steps and its end.
- *   <li>Afterwards, {@link CounterexampleHook} fails the property if {@link #unmetRequirements} finds an unmet requirement.
- *       Otherwise {@link VerdictHook} prints the {@link #textOfPass}.
+ *   <li>Afterwards, {@link CounterexampleHook} fails the property if {@link #unmetRequirements} finds an unmet
+ *       requirement. Otherwise {@link VerdictHook} prints the {@link #textOfPass}.
  * </ol>
  */
 final class ChainStatistics {
@@ -70,8 +70,8 @@ final class ChainStatistics {
     private final Map<String, Coverage> stepsByDesign = new LinkedHashMap<>();
 
     /**
-     * The designs that were passed to {@link #requireDesign}, by name. A {@code @Provide} method may load its design anew for
-     * each try, so one name can have several loaded copies. The first copy stands for all copies.
+     * The designs that were passed to {@link #requireDesign}, by name. A {@code @Provide} method may load its design
+     * anew for each try, so one name can have several loaded copies. The first copy stands for all copies.
      */
     private final Map<String, Set<Design>> designs = new LinkedHashMap<>();
 
@@ -171,7 +171,10 @@ final class ChainStatistics {
         hasFailed = true;
     }
 
-    /** Adds an item to the "not tested" list of a PASS. Unlike the {@link #unmetRequirements}, it does not fail the property. */
+    /**
+     * Adds an item to the "not tested" list of a PASS. Unlike the {@link #unmetRequirements}, it does not fail the
+     * property.
+     */
     void addUntested(String item) {
         notTestedItems.add(item);
     }

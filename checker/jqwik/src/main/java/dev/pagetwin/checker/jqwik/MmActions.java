@@ -48,7 +48,9 @@ import net.jqwik.api.state.Transformer;
 final class MmActions {
     private static final int MAX_ACTIONS = 80;
 
-    /** The name of the action that runs {@link #cleanUp}. It may be drawn like other actions, and also ends every chain. */
+    /**
+     * The name of the action that runs {@link #cleanUp}. It may be drawn like other actions, and also ends every chain.
+     */
     static final String CLEANUP = "read back and free all pages";
 
     private final Bounds bounds;

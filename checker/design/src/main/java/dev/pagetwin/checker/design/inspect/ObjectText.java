@@ -114,7 +114,7 @@ public final class ObjectText {
      * from scratch is described by its fields, since its iterator may be wrong.
      */
     static boolean hasFields(Object object) {
-        // Find the nearest superclass that is not part of the design's code. CodeOrigin.isInDesign is true for that code.
+        // Find the nearest superclass that is not part of the design's code.
         Class<?> base = object.getClass();
         while (base != null && CodeOrigin.isInDesign(base)) {
             base = base.getSuperclass();

@@ -53,7 +53,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     Ignored if the design is not known to allow that
  * @param depth the maximum number of steps
  * @param maxStates the limit on states. Once a search has found more, it starts no further level of depth
- * @param tablePath the file for the table of results, or null. A later command reuses the rows of an interrupted command
+ * @param tablePath the file for the table of results, or null. A later command reuses the rows of an interrupted
+ *     command
  */
 public record ExhaustiveCheck(
         Design design,

@@ -12,11 +12,11 @@ import dev.pagetwin.spec.op.catalog.Teardown;
  * Proves cheaply, during the search, that most states can make progress: their calls can finish, and then all memory
  * can be freed. The direct test, {@link LivenessCheck}, is a small search of its own for each state.
  *
- * <p>The proof uses a measure, {@link RemainingWork#distanceToEndOfTeardown}, of the work and resources left in a state. A state is fine if
- * one of its transitions lowers the measure: a {@link Finishing} step or, on an idle machine, a step of
- * {@link Teardown}. The search visits that successor too (or an equivalent one), and examines it in the same way. The
- * measure cannot fall forever, so each such chain ends in a state without such a transition. Only those states get the
- * {@link LivenessCheck}.
+ * <p>The proof uses a measure, {@link RemainingWork#distanceToEndOfTeardown}, of the work and resources left in a
+ * state. A state is fine if one of its transitions lowers the measure: a {@link Finishing} step or, on an idle machine,
+ * a step of {@link Teardown}. The search visits that successor too (or an equivalent one), and examines it in the same
+ * way. The measure cannot fall forever, so each such chain ends in a state without such a transition. Only those states
+ * get the {@link LivenessCheck}.
  *
  * <p>The proof holds only if the search visits all states. A failed check is a violation in any case.
  */

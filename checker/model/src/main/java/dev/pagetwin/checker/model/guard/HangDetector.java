@@ -12,7 +12,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * machine. No clock is involved, so the verdict does not depend on the speed or the load of the computer.
  *
  * <p>When the budget is used up, the detector throws. The design cannot swallow that exception: each further loop and
- * return throws it again, until the checker has {@linkplain CaughtExceptions#findRealFailure caught} it. Each thread has its own detector.
+ * return throws it again, until the checker has {@linkplain CaughtExceptions#findRealFailure caught} it. Each thread
+ * has its own detector.
  */
 public final class HangDetector {
     private static final long MIN_BUDGET = 1_000_000;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.guard;
 
-import dev.pagetwin.checker.model.guard.LockRules.Order;
 import dev.pagetwin.checker.model.guard.LockRules.LockAcquisition;
+import dev.pagetwin.checker.model.guard.LockRules.Order;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;

@@ -82,8 +82,8 @@ public final class CexFacts {
     }
 
     /**
-     * The fields of {@link #footerFields} that describe the machine: its size, and its profile, which holds settings such as
-     * the kind of swap device.
+     * The fields of {@link #footerFields} that describe the machine: its size, and its profile, which holds settings
+     * such as the kind of swap device.
      */
     public static Map<String, String> machineFields(String preset, Bounds bounds) {
         Map<String, String> fields = new LinkedHashMap<>();

@@ -65,8 +65,8 @@ public final class StepsText {
     }
 
     /**
-     * Formats three parts: the steps that the recording's {@link ReportFocus} selects as relevant, any further steps that the
-     * program needs to see the failure, and a legend.
+     * Formats three parts: the steps that the recording's {@link ReportFocus} selects as relevant, any further steps
+     * that the program needs to see the failure, and a legend.
      */
     public static List<String> lines(Counterexample cex, RecordedRun recording) {
         ReportFocus focus = recording.focus();

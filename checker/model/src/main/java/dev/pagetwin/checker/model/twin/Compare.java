@@ -14,8 +14,8 @@ public enum Compare {
     /** Only the results of steps, also those of the kernel's internal steps. Used for seeded bugs. */
     RESULTS,
     /**
-     * {@link #REFINEMENT}, and the {@link LivenessCheck} of the state after each step. Used to replay a counterexample in
-     * which a call cannot finish or memory leaks.
+     * {@link #REFINEMENT}, and the {@link LivenessCheck} of the state after each step. Used to replay a counterexample
+     * in which a call cannot finish or memory leaks.
      */
     PROGRESS;
 

@@ -31,9 +31,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The implementation's side of a {@link Twin}: wraps a model kernel, runs steps on it, and reads its state in the
  * specification's types. This class only observes. The {@link StepChecker} decides what passes.
  *
- * <p>The <i>design</i> is the part of the kernel that manages memory tags, and may be a user's code. The work is done by
- * {@link KernelStepRunner}, which runs a step, {@link EventLog}, which records the step's PTE writes, TLB flushes and
- * other hardware events, and {@link Abstraction}, which reads the state.
+ * <p>The <i>design</i> is the part of the kernel that manages memory tags, and may be a user's code. The work is done
+ * by {@link KernelStepRunner}, which runs a step, {@link EventLog}, which records the step's PTE writes, TLB flushes
+ * and other hardware events, and {@link Abstraction}, which reads the state.
  *
  * <p>Many methods take the specification's state as {@code spec}. They need it for two reasons: the kernel does not
  * know which values user space expects to read, so that record is copied from {@code spec}; and {@link Abstraction}
@@ -116,7 +116,8 @@ public final class Implementation {
 
     /**
      * Sets the listener that is told when a step begins and ends. Only {@link #run} reports these two events. The
-     * exhaustive search and {@link #findStall} use other methods, so the listener does not hear of the steps that they try.
+     * exhaustive search and {@link #findStall} use other methods, so the listener does not hear of the steps that they
+     * try.
      */
     public void setStepListener(StepListener listener) {
         log.stepListener = listener;

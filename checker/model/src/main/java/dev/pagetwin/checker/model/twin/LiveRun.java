@@ -24,22 +24,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code Cleanup} read everything back and free it. A run is over at its first failure or at its step limit, and then
  * ignores further steps.
  *
- * <p>The implementation is a small kernel with a {@link Design}, the scheme for managing memory tags that is under test.
- * A step fails with a {@link Divergence} if the two sides differ, or if the state breaks an invariant.
+ * <p>The implementation is a small kernel with a {@link Design}, the scheme for managing memory tags that is under
+ * test. A step fails with a {@link Divergence} if the two sides differ, or if the state breaks an invariant.
  *
  * <p>This class also decides how thoroughly each step is checked:
  *
  * <ul>
  *   <li>By default, each step gets every check.
- *   <li>On a large machine, or {@link #skippingInvariantsWhileEqual}, the state invariants are skipped while both sides are in exactly
- *       the same state. In that case the invariants would only test the specification.
+ *   <li>On a large machine, or after {@link #skippingInvariantsWhileEqual}, the state invariants are skipped while
+ *       both sides are in exactly the same state. The invariants would then only test the specification.
  *   <li>With {@link #compareEvery}, most steps do not compare the whole states.
  * </ul>
  *
  * <p>{@link #checkState} runs the checks that were skipped.
  *
- * <p>Between steps, the caller may {@link #probeRejection} an operation that the specification rejects, to check cheaply that
- * the implementation rejects it too.
+ * <p>Between steps, the caller may <em>probe</em> an operation that the specification rejects, to check cheaply that
+ * the implementation rejects it too; see {@link #probeRejection}.
  */
 public final class LiveRun {
     private final Twin twin;
@@ -56,10 +56,7 @@ public final class LiveRun {
     /** Runs the probes. Created on first use. */
     private @Nullable QuickChecks probeChecks;
 
-    /**
-     * Whether a {@link #probeRejection} has failed: the implementation did not reject the operation for the specification's
-     * reason.
-     */
+    /** Whether a probe has failed: the implementation did not reject the operation for the specification's reason. */
     private boolean probeFailed;
 
     /** Accepts the operations that the user allows. */
@@ -115,7 +112,7 @@ public final class LiveRun {
         } catch (UnshrunkFailure crash) {
             throw crash;
         } catch (RuntimeException | LinkageError e) {
-            // rethrow() throws if the exception means that pagetwin lacks a feature. Otherwise the design is to blame.
+            // Unless the exception means that pagetwin lacks a feature, the design is to blame.
             Unsupported.rethrow(e);
             throw new NotApplicable("the design does not boot within these bounds, " + ThrowSites.describe(e));
         }

@@ -26,7 +26,8 @@ final class MonitorCache {
     private final LongArrayList key = new LongArrayList();
 
     /**
-     * The bits of {@link Oracle#appliedMonitors}, or {@link QuickChecks#WRONG} if one of {@link Monitors#ALL} is violated.
+     * The bits of {@link Oracle#appliedMonitors}, or {@link QuickChecks#WRONG} if one of {@link Monitors#ALL} is
+     * violated.
      */
     int appliedMonitorsOrWrong(Machine before, EventLog log) {
         key.clear();

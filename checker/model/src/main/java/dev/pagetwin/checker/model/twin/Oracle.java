@@ -64,7 +64,9 @@ public final class Oracle {
     /** The broken monitors that do not fail a step, but only ask for a human's review. */
     private final Set<String> forReview = new TreeSet<>();
 
-    /** The bit mask of the monitors that applied to the events that were judged last; see {@link #appliedMonitors()}. */
+    /**
+     * The bit mask of the monitors that applied to the events that were judged last; see {@link #appliedMonitors()}.
+     */
     private int appliedMonitors;
 
     /** Computes the correct reference counts of a state. Created on first use. */

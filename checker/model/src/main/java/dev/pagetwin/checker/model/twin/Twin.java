@@ -209,8 +209,8 @@ public final class Twin {
 
     /**
      * Like {@link #step}, but skips the state invariants if both sides end in the same state; see
-     * {@link RunShortcuts#stepSkippingInvariants}. That shortcut is valid only in states that the specification reaches by itself.
-     * Once it has adopted a choice of the design, every check runs.
+     * {@link RunShortcuts#stepSkippingInvariants}. That shortcut is valid only in states that the specification reaches
+     * by itself. Once it has adopted a choice of the design, every check runs.
      */
     @Nullable
     Divergence stepSkippingInvariants(Op op) {
@@ -223,9 +223,9 @@ public final class Twin {
     }
 
     /**
-     * Like {@link #step}, but does not compare the whole states; see {@link RunShortcuts#stepWithoutStateComparison}. A bulk call (a
-     * whole system call over many pages) and a step that races with a memory access get {@link #stepSkippingInvariants} instead,
-     * because their effects show only in the whole state.
+     * Like {@link #step}, but does not compare the whole states; see {@link RunShortcuts#stepWithoutStateComparison}. A
+     * bulk call (a whole system call over many pages) and a step that races with a memory access get
+     * {@link #stepSkippingInvariants} instead, because their effects show only in the whole state.
      */
     @Nullable
     Divergence stepWithoutStateComparison(Op op) {

@@ -64,9 +64,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The code relies on these helpers, which are inherited or belong to {@link Goal}:
  *
  * <ul>
- *   <li>{@code first(m, a, b)} returns the first of the steps {@code a} and {@code b} that the state allows, or null.
+ *   <li>{@code firstPossible(m, a, b)} returns the first of the steps {@code a} and {@code b} that the state allows, or
+ *       null.
  *   <li>{@code step(a, b)} is the goal that takes that first allowed step, and then ends.
- *   <li>{@code withFrames(m, order, make)} finds free frames, and returns the step that {@code make} builds for them.
+ *   <li>{@code withFreeFrames(m, order, make)} finds free frames, and returns the step that {@code make} builds for
+ *       them.
  *   <li>{@code swapOut(page)}, {@code unuse(mm, va)} and {@code finishCall(mm)} are the goals that swap a folio out,
  *       bring a page back for swapoff, and finish a process's system call.
  *   <li>{@code a.then(b)} is the goal that follows goal {@code a} and then goal {@code b}.

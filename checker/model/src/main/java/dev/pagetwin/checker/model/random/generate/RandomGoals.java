@@ -46,13 +46,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The code relies on these inherited helpers:
  *
  * <ul>
- *   <li>{@code first(m, a, b)} returns the first of the steps {@code a} and {@code b} that the state allows, or null.
+ *   <li>{@code firstPossible(m, a, b)} returns the first of the steps {@code a} and {@code b} that the state allows, or
+ *       null.
  *   <li>{@code step(a, b)} is the goal that takes that first allowed step, and then ends.
  *   <li>{@code a.then(b)} is the goal that follows goal {@code a} and then goal {@code b}.
  *   <li>{@code finish()} is the goal of finishing all calls and other work in progress.
  *   <li>{@code access(mm, va, write)} is the goal that takes the page faults of an access.
- *   <li>{@code withFrames(m, order, make)} finds free frames, and returns the step that {@code make} builds for them,
- *       or null.
+ *   <li>{@code withFreeFrames(m, order, make)} finds free frames, and returns the step that {@code make} builds for
+ *       them, or null.
  * </ul>
  *
  * <p>{@link Goal#REACHED} is the goal without steps, and so means "do nothing". A parameter named {@code m} is a state

@@ -45,9 +45,9 @@ import java.util.List;
  *       storage</em>, where the memory for tags may hold data while no tagged page needs it.
  * </ol>
  *
- * <p>A <em>goal</em> is an action of several steps, such as "swap this folio out". {@code run.reach(goal)} takes those
- * steps, and returns whether they all succeeded. {@code cleanup.call(step)} makes the whole system call that begins
- * with the step, and returns whether the call could begin. A call that the state does not allow is skipped.
+ * <p>A <em>goal</em> is an action of several steps, such as "swap this folio out". {@code run.takeStepsOf(goal)} takes
+ * those steps, and returns whether they all succeeded. {@code cleanup.makeCall(step)} makes the whole system call that
+ * begins with the step, and returns whether the call could begin. A call that the state does not allow is skipped.
  */
 public final class StressRun {
     private static final int STEPS_PER_BURST = 20;

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.model.twin.cleanup;
 import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.op.Ends;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Fault;
 import dev.pagetwin.spec.op.access.Load;

@@ -152,7 +152,9 @@ final class PageReadBack {
         calls.finishAll();
     }
 
-    /** Undoes what keeps {@link WholeCalls#discardResidentPages} from freeing a frame: pins, mlock, and the page cache. */
+    /**
+     * Undoes what keeps {@link WholeCalls#discardResidentPages} from freeing a frame: pins, mlock, and the page cache.
+     */
     private void releasePinsMlocksAndPageCache() {
         for (MmId mm : run.machine().mms().keys()) {
             run.machine().mm(mm).pins().keys().forEach(va -> calls.make(new Unpin(mm, va)));

@@ -4,7 +4,6 @@ import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.swap.SwapIn;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;

@@ -12,7 +12,8 @@ import java.util.regex.Pattern;
  * <p>The {@link Place} of a violation is a list of ids, such as the process A and the address v0. In a template,
  * <code>{0}</code> stands for the first id and <code>{1}</code> for the rest. So <code>the data that {0} stored at {1}
  * is lost</code> becomes "the data that A stored at v0 is lost". In a template without <code>{1}</code>,
- * <code>{0}</code> stands for all ids. A template may end in a consequence, after the separator {@link Harm.Event#CONSEQUENCE_SEPARATOR}.
+ * <code>{0}</code> stands for all ids. A template may end in a consequence, after the separator
+ * {@link Harm.Event#CONSEQUENCE_SEPARATOR}.
  */
 final class HarmTemplates {
     /** Splits a template into text and placeholders. It matches the empty string before and after each placeholder. */

@@ -122,8 +122,9 @@ public final class PteAbstraction {
     }
 
     /**
-     * Appends to {@code key} everything that {@link #blockAround} reads for the PTE at the virtual page {@code writtenVa}.
-     * Equal keys thus mean equal blocks, which lets the caller cache what it has concluded about a block.
+     * Appends to {@code key} everything that {@link #blockAround} reads for the PTE at the virtual page
+     * {@code writtenVa}. Equal keys thus mean equal blocks, which lets the caller cache what it has concluded about a
+     * block.
      */
     void appendBlock(int mm, int writtenVa, LongArrayList key) {
         key.add(view.alive(mm) ? 1 : 0);

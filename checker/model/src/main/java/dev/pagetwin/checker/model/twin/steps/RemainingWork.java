@@ -15,11 +15,12 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * Estimates how much is left to do in a state. The progress check ({@code LivenessCheck}) uses {@link #stepsUntilIdle} to search
- * for a way to finish all calls, and {@link #distanceToEndOfTeardown} to see that each step of teardown frees something.
+ * Estimates how much is left to do in a state. The progress check ({@code LivenessCheck}) uses {@link #stepsUntilIdle}
+ * to search for a way to finish all calls, and {@link #distanceToEndOfTeardown} to see that each step of teardown frees
+ * something.
  *
- * <p>No measure is negative, or depends on the numbering of processes, pages and slots. The weights in {@link #stepsUntilIdle}
- * only steer the search: a poor weight costs time, but changes no verdict.
+ * <p>No measure is negative, or depends on the numbering of processes, pages and slots. The weights in
+ * {@link #stepsUntilIdle} only steer the search: a poor weight costs time, but changes no verdict.
  */
 public final class RemainingWork {
     /** {@link #distanceToEndOfTeardown} packs three numbers into a long. Each of the lower two gets this many bits. */

@@ -189,7 +189,8 @@ final class WorkloadModel {
             return new State(after, /* implementation= */ null);
         }
         reference.run(op);
-        // adopted() copies into the specification's state the dirty bits that contpte has spread over a block.
+        // withSpreadDirtyBits() copies into the specification's state the dirty bits that contpte has spread over a
+        // block.
         return new State(reference.withSpreadDirtyBits(after), kernel.snapshot());
     }
 
