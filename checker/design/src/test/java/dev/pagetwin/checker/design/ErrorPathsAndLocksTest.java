@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.cex.Texts;
+import dev.pagetwin.checker.model.cex.DivergenceSanitiser;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explore.Exploration;
@@ -111,7 +111,7 @@ class ErrorPathsAndLocksTest {
     @Test
     void theReportHasBothOrdersWithTheirLines() throws Exception {
         Divergence failure = replayed(explore(design("MonitorsInBothOrders"), "swap", /* symmetry= */ false));
-        assertThat(Texts.sanitise(failure).tree())
+        assertThat(DivergenceSanitiser.sanitise(failure).tree())
                 .containsPattern("this at ErrorPathDesigns.java:\\d+ under saved at ErrorPathDesigns.java:\\d+")
                 .containsPattern(
                         "saved at ErrorPathDesigns.java:\\d+ under this at ErrorPathDesigns.java:aroundSave\\(\\)");

@@ -2,29 +2,23 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.design.UserDesign;
-import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
-import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 import net.jqwik.api.lifecycle.Lifespan;
 import net.jqwik.api.lifecycle.Store;
-import net.jqwik.api.state.ActionChain.RunningState;
 import net.jqwik.api.statistics.Statistics;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -33,14 +27,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A <em>run</em> is one sequence of kernel steps. It is either a chain of actions that jqwik has drawn, or a
  * sequence that pagetwin's own random search has generated ({@link SearchRunExecutor}). A <em>try</em> is one call of
- * the property's method by jqwik. A design is the implementation under test, a preset is a named size of the model, and
- * a gap is an unmet requirement, which fails the property. The class is used in three phases:
+ * the property's method by jqwik. A design is the implementation under test, and a preset is a named size of the model.
+ * The class is used in three phases:
  *
  * <ol>
- *   <li>Before the runs, {@link TestSetup} states the requirements: presets, operations and designs to cover.
+ *   <li>Before the runs, {@link TestSetup} states the {@link #requirements}: presets, operations and designs to cover.
  *   <li>Each run reports its start, its steps and its end.
- *   <li>Afterwards, {@link CounterexampleHook} fails the property if {@link #unmetRequirements} finds an unmet
- *       requirement. Otherwise {@link VerdictHook} prints the {@link #textOfPass}.
+ *   <li>Afterwards, {@link CounterexampleHook} fails the property if {@link #unmetRequirements} lists any.
+ *       Otherwise {@link VerdictHook} prints the {@link #textOfPass}.
  * </ol>
  */
 final class ChainStatistics {
@@ -53,9 +47,9 @@ final class ChainStatistics {
     /** The name under which jqwik's table counts all rejected steps. */
     private static final String REJECTED = "(rejected)";
 
+    private final CoverageRequirements requirements = new CoverageRequirements();
+
     private final List<String> presetOfEachRun = new ArrayList<>();
-    private final Set<String> requiredPresets = new LinkedHashSet<>();
-    private final Set<String> requiredOperations = new LinkedHashSet<>();
 
     /** Remarks for the text of a PASS. */
     private final Set<String> notes = new LinkedHashSet<>();
@@ -63,32 +57,11 @@ final class ChainStatistics {
     /** What a PASS lists after "not tested:". */
     private final Set<String> notTestedItems = new LinkedHashSet<>();
 
-    /** The inventory: details of what was tested, which only a property with {@code @StatisticsReport} prints. */
+    /** Details of what was tested, which only a property with {@code @StatisticsReport} prints. */
     private final Set<String> detailLines = new LinkedHashSet<>();
 
     /** The counts of the steps that ran on each design, by the design's name. */
     private final Map<String, Coverage> stepsByDesign = new LinkedHashMap<>();
-
-    /**
-     * The designs that were passed to {@link #requireDesign}, by name. A {@code @Provide} method may load its design
-     * anew for each try, so one name can have several loaded copies. The first copy stands for all copies.
-     */
-    private final Map<String, Set<Design>> designs = new LinkedHashMap<>();
-
-    /**
-     * The actions that the user has added to the chains, each with the number of times that it had already run when
-     * this property began.
-     */
-    private final Map<CountedUserAction, Long> ownActions = new LinkedHashMap<>();
-
-    /**
-     * For each parameter of the property's method that is a chain: whether any try has called {@code run()} on it. The
-     * key is the parameter's position, counted from 1.
-     */
-    private final Map<Integer, Boolean> chainParameterHasRun = new TreeMap<>();
-
-    /** Whether the property searches all presets. */
-    private boolean isFullSearch;
 
     private boolean hasFailed;
 
@@ -122,45 +95,12 @@ final class ChainStatistics {
         reports = directory;
     }
 
+    CoverageRequirements requirements() {
+        return requirements;
+    }
+
     Path reports() {
         return reports;
-    }
-
-    /**
-     * Requires that the design runs, and that each of its {@code @Sometimes} conditions holds in at least one state. A
-     * PASS then also reports the design's line coverage.
-     */
-    void requireDesign(Design design) {
-        designs.computeIfAbsent(nameOf(design), key -> new LinkedHashSet<>()).add(design);
-    }
-
-    private static String nameOf(Design design) {
-        return design instanceof UserDesign userDesign ? userDesign.fullName() : design.name();
-    }
-
-    private static Design firstCopy(Set<Design> copies) {
-        return copies.iterator().next();
-    }
-
-    /** Requires a run in each preset, and that each kind of operation takes effect at least once. */
-    void requirePresetsAndOperations(List<Preset> presets, List<OpKind> kinds) {
-        presets.forEach(preset -> requiredPresets.add(preset.name()));
-        kinds.forEach(kind -> requiredOperations.add(kind.name()));
-    }
-
-    /** Requires that an action that the user has added runs at least once. */
-    void requireAction(CountedUserAction action) {
-        ownActions.putIfAbsent(action, action.runs());
-    }
-
-    /** Records, for each chain among the parameters of a finished try, whether the try has run it. */
-    void recordTry(List<Object> parameters) {
-        for (int index = 0; index < parameters.size(); index++) {
-            if (parameters.get(index) instanceof LockstepChain chain) {
-                boolean hasRun = chain.running() != RunningState.NOT_RUN;
-                chainParameterHasRun.merge(index + 1, hasRun, Boolean::logicalOr);
-            }
-        }
     }
 
     /**
@@ -191,7 +131,7 @@ final class ChainStatistics {
     RunObserver recordRunStart(String runUnit, Design design, Preset preset) {
         unit = runUnit;
         presetOfEachRun.add(preset.name());
-        return stepsByDesign.computeIfAbsent(nameOf(design), key -> new Coverage());
+        return stepsByDesign.computeIfAbsent(CoverageRequirements.nameOf(design), key -> new Coverage());
     }
 
     /** The step counts of all designs, added up. */
@@ -246,77 +186,22 @@ final class ChainStatistics {
         if (!hasStartedARun()) {
             return expectsRuns ? List.of("no step ran; call run() on the chain") : List.of();
         }
-        // The operations that got past their precondition at least once. taken() counts the calls that have succeeded,
-        // and failed() counts the calls that have returned an error such as ENOMEM.
+        Set<String> effective = effectiveOperations();
+        if (effective.isEmpty()) {
+            return List.of("no step took effect; allow more operations");
+        }
+        return requirements.findGaps(unit, presetOfEachRun, effective, stepsByDesign);
+    }
+
+    /** The operations that have at least once succeeded, or returned an error such as ENOMEM, and not been rejected. */
+    private Set<String> effectiveOperations() {
         Set<String> effective = new HashSet<>();
         total().operations().forEach((name, counts) -> {
             if (counts.taken() + counts.failed() > 0) {
                 effective.add(name);
             }
         });
-        if (effective.isEmpty()) {
-            return List.of("no step took effect; allow more operations");
-        }
-        List<String> gaps = new ArrayList<>();
-        addGap(gaps, "presets in which no " + unit + " ran: ", requiredPresets, presetOfEachRun);
-        addGap(gaps, "operations that never took effect: ", requiredOperations, effective);
-        addGap(gaps, "designs on which no " + unit + " ran: ", designs.keySet(), stepsByDesign.keySet());
-        gaps.addAll(unrunActions());
-        chainParameterHasRun.forEach((number, hasRun) -> {
-            if (!hasRun) {
-                gaps.add("the chain in parameter " + number + " never ran; call run() on it");
-            }
-        });
-        designs.forEach((name, copies) -> {
-            Coverage steps = stepsByDesign.getOrDefault(name, new Coverage());
-            List<String> neverMet = steps.conditionsNeverMet();
-            addGap(gaps, "no " + unit + " met @Sometimes ", neverMet, /* reached= */ List.of());
-            // Add the design's own gaps. After a full search, a known bug that was not reproduced is a gap too.
-            Design design = firstCopy(copies);
-            gaps.addAll(isFullSearch ? DesignCoverage.untestedByFullSearch(design) : design.untestedParts());
-        });
-        return gaps;
-    }
-
-    /**
-     * Takes note that the property searches all presets, and so should reproduce each known bug. A known bug is a leak
-     * that was already seen when the design was loaded and inspected.
-     */
-    void requireKnownBugsReproduced() {
-        isFullSearch = true;
-    }
-
-    /** Lines of advice that tell the user how to get the untested parts of the designs tested. */
-    List<String> adviceOnUntestedCode() {
-        List<String> lines = new ArrayList<>();
-        designs.values().forEach(copies -> lines.addAll(firstCopy(copies).adviceForUntestedParts()));
-        return lines;
-    }
-
-    /**
-     * Returns a message for each user's action that never ran. A {@code @Provide} method may create its actions anew
-     * for each try, so actions with the same name count together.
-     */
-    private List<String> unrunActions() {
-        Map<String, Long> runsByName = new LinkedHashMap<>();
-        ownActions.forEach(
-                (action, earlierRuns) -> runsByName.merge(action.name(), action.runs() - earlierRuns, Long::sum));
-        List<String> gaps = new ArrayList<>();
-        runsByName.forEach((name, runs) -> {
-            if (runs == 0) {
-                gaps.add(name + " never ran; check its precondition, or raise its weight");
-            }
-        });
-        return gaps;
-    }
-
-    /** If some required names were not reached, adds a message that lists them. */
-    private static void addGap(
-            List<String> gaps, String problem, Collection<String> required, Collection<String> reached) {
-        String names = required.stream().filter(name -> !reached.contains(name)).collect(Collectors.joining(", "));
-        if (!names.isEmpty()) {
-            gaps.add(problem + names);
-        }
+        return effective;
     }
 
     /** Says how many runs and steps there were, and in how many presets. */
@@ -333,12 +218,12 @@ final class ChainStatistics {
         Coverage coverage = total();
         List<String> notTested = new ArrayList<>(notTestedItems);
         List<String> remarks = new ArrayList<>(notes);
-        for (Set<Design> copies : designs.values()) {
-            Design first = firstCopy(copies);
+        for (CoverageRequirements.LoadedCopies copies : requirements.designs()) {
+            Design first = copies.first();
             // The caveats of a PASS, such as leaks that the checks cannot rule out.
             notTested.addAll(first.notTestedRemarks());
             if (first instanceof UserDesign userDesign) {
-                mergeLineCoverage(userDesign, copies);
+                copies.mergeLineCoverageInto(userDesign);
                 remarks.addAll(userDesign.lineCoverage().notes());
             }
         }
@@ -346,11 +231,11 @@ final class ChainStatistics {
         remarks.addAll(coverage.reviewNotes());
         // differing() lists the operations in which the design behaved correctly, but not like pagetwin's reference
         // implementation.
-        if (!designs.isEmpty() && !coverage.differing().isEmpty()) {
+        if (!requirements.designs().isEmpty() && !coverage.differing().isEmpty()) {
             remarks.add("chooses otherwise than the reference in " + Phrases.first(3, coverage.differing())
                     + ", see strict()");
         }
-        // Scope.SAMPLE is the caveat that another seed may find more.
+        // ScopeSummary.SAMPLE_CAVEAT is the caveat that another seed may find more.
         List<String> parts = new ArrayList<>(List.of(summary() + " " + ScopeSummary.SAMPLE_CAVEAT));
         parts.addAll(remarks);
         if (!notTested.isEmpty()) {
@@ -359,17 +244,10 @@ final class ChainStatistics {
         return String.join("; ", parts);
     }
 
-    /** Adds the executed lines of all later copies of a design to the line coverage of its first copy. */
-    private static void mergeLineCoverage(UserDesign first, Set<Design> copies) {
-        for (Design copy : copies.stream().skip(1).toList()) {
-            first.lineCoverage().merge(((UserDesign) copy).lineCoverage().hits());
-        }
-    }
-
     /** The further lines that a property with {@code @StatisticsReport} prints. */
     List<String> detailLines() {
         List<String> lines = new ArrayList<>(detailLines);
-        designs.values().forEach(copies -> lines.addAll(firstCopy(copies).notes()));
+        requirements.designs().forEach(copies -> lines.addAll(copies.first().notes()));
         return lines;
     }
 }

@@ -43,7 +43,7 @@ final class ConsoleStatusLine {
         }
     }
 
-    /** The build tool prints the failure itself. */
+    /** Ends the line if no verdict has ended it. The build tool prints the failure itself. */
     static void endWithoutPass() {
         end("did not pass");
     }

@@ -43,7 +43,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>chains</em>, which are random sequences of actions. Each action takes one or more kernel <em>steps</em>.
  *
  * <ul>
- *   <li>If the property has passed but has tested too little (see {@link ChainStatistics#unmetRequirements}), the hook fails it.
+ *   <li>If the property has passed but has tested too little (see {@link ChainStatistics#unmetRequirements}), the hook
+ *       fails it.
  *   <li>If the property has failed with a divergence, a disagreement between design and specification, jqwik has
  *       already shrunk the chain by removing actions. The hook minimises it further by removing single steps. Then it
  *       writes the remaining steps to a counterexample file, and replaces the property's error by an error that names
@@ -58,18 +59,9 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         // While the property runs, its chains record what they test in these statistics.
         ChainStatistics.CURRENT.set(statistics);
         PropertyExecutionResult result = property.executeAndFinally(ChainStatistics.CURRENT::remove);
-        // Hand the counts to jqwik, for its report of statistics.
         statistics.publishToJqwik();
         if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
-            // A gap is something that should have been tested, but was not. Any gap makes the coverage inconclusive.
-            TestResult coverage = ModelVerdicts.judge(new Gaps("coverage", statistics.unmetRequirements()));
-            if (!coverage.isInconclusive()) {
-                return result;
-            }
-            List<String> message = new ArrayList<>(List.of(coverage.text()));
-            // Add advice on how to close the gaps.
-            message.addAll(statistics.adviceOnUntestedCode());
-            return result.mapToFailed(String.join(System.lineSeparator(), message));
+            return failIfTooLittleWasTested(result, statistics);
         }
         Throwable thrown = result.throwable().orElse(null);
         // pagetwin could not shorten this failure, so report it as it is.
@@ -91,12 +83,25 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return result.mapToFailed(reported);
     }
 
+    /** Returns the result of a passed property, or a failure if the property has left a requirement unmet. */
+    private static PropertyExecutionResult failIfTooLittleWasTested(
+            PropertyExecutionResult result, ChainStatistics statistics) {
+        // A gap is something that should have been tested, but was not. Any gap makes the coverage inconclusive.
+        TestResult coverage = ModelVerdicts.judge(new Gaps("coverage", statistics.unmetRequirements()));
+        if (!coverage.isInconclusive()) {
+            return result;
+        }
+        List<String> message = new ArrayList<>(List.of(coverage.text()));
+        message.addAll(statistics.requirements().adviceOnUntestedCode());
+        return result.mapToFailed(String.join(System.lineSeparator(), message));
+    }
+
     /** Records, after each call of the property's method (a try), which of its chains were run. */
     @Override
     public TryExecutionResult aroundTry(TryLifecycleContext context, TryExecutor aTry, List<Object> parameters) {
         TryExecutionResult result = aTry.execute(parameters);
         if (parameters.stream().anyMatch(LockstepChain.class::isInstance)) {
-            ChainStatistics.current().recordTry(parameters);
+            ChainStatistics.current().requirements().recordTry(parameters);
         }
         return result;
     }
@@ -191,7 +196,6 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
                 ? UserDesign.load(own.fullName(), own.classpath())
                 : setup.design();
         Run replay = Run.of(setup.preset().bounds(), fresh, setup.compare(), ops);
-        // keeps() says whether the new divergence counts as the same failure.
         return failure.matches(replay.divergence());
     }
 

@@ -3,8 +3,8 @@ package dev.pagetwin.checker.jqwik;
 import java.util.List;
 
 /**
- * What else is known about a failure, as the cause of the test's error. Build tools repeat an error's message in their
- * summaries, and print its cause only once.
+ * Carries the long details of a failure, as the cause of the test's error. Build tools repeat an error's message in
+ * their summaries, but print its cause only once.
  */
 final class DetailedFailure extends Exception {
     private static final long serialVersionUID = 1;

@@ -94,8 +94,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     boolean requiresFullCoverage;
 
     /**
-     * The actions of {@link #withAction}, with their weights. Each is an {@code OwnAction}, but the field cannot have
-     * that type, because the published javadoc is built without that class.
+     * The actions of {@link #withAction}, with their weights. Each is a {@code CountedUserAction}, but the field
+     * cannot have that type, because the published javadoc is built without that class.
      */
     List<Tuple2<Integer, Action<Twin>>> userActions = List.of();
 
@@ -300,7 +300,9 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return copy;
     }
 
-    /** Returns chains that do not check whether enough of the design was tested. See {@link #leavesCoverageToSearch}. */
+    /**
+     * Returns chains that do not check whether enough of the design was tested. See {@link #leavesCoverageToSearch}.
+     */
     LockstepChains leavingCoverageToSearch() {
         LockstepChains copy = copy();
         copy.leavesCoverageToSearch = true;
@@ -328,7 +330,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         for (Tuple2<Integer, Action<Twin>> weightAndAction : userActions) {
             CountedUserAction action = (CountedUserAction) weightAndAction.get2();
             // Make the property fail at its end if this action has never run.
-            ChainStatistics.current().requireAction(action);
+            ChainStatistics.current().requirements().requireAction(action);
         }
         // TestSetup builds the chains from this object's options.
         return new TestSetup(this).generator(genSize);

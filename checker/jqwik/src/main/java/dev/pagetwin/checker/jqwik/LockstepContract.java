@@ -144,7 +144,6 @@ public abstract class LockstepContract {
      */
     @Example
     public void seededBugsAreAbsent() {
-        // besideSearch() turns off the check that enough of the design was tested, since searchAgrees makes that check.
         TestSetup setup = new TestSetup(chains().leavingCoverageToSearch());
         RunSchedule schedule = setup.searchSchedule();
         // The first runs of a schedule replay the counterexamples. replays() is their number.
@@ -170,11 +169,10 @@ public abstract class LockstepContract {
         setup.searchExecutor().execute("searchAgrees", planRuns(schedule, count, seed));
         ChainStatistics statistics = ChainStatistics.current();
         if (presets().isEmpty()) {
-            statistics.requireKnownBugsReproduced();
+            statistics.requirements().requireKnownBugsReproduced();
         }
         // A PASS lists the parts of the schedule that this number of runs has not reached.
         schedule.leftOut(count).forEach(statistics::addUntested);
-        // The inventory has details that are printed only with jqwik's @StatisticsReport.
         statistics.addDetailLine("real sizes: " + schedule.describeStressRuns(count));
         statistics.addDetailLine("exhaustive: " + schedule.describeExhausted(count));
     }

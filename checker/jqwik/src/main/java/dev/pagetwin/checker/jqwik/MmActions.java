@@ -1,31 +1,25 @@
 package dev.pagetwin.checker.jqwik;
 
+import static dev.pagetwin.checker.jqwik.GoalTransformers.drawOrSkip;
+import static dev.pagetwin.checker.jqwik.GoalTransformers.hasNextStep;
+
 import dev.pagetwin.checker.jqwik.MmArbitraries.Access;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.random.generate.Weights;
-import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.core.TaggedSwap.Address;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.SavesTags;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.op.compound.Race;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
-import dev.pagetwin.spec.state.Pfn;
-import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
 import net.jqwik.api.state.Action;
 import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChainArbitrary;
@@ -59,14 +53,8 @@ final class MmActions {
     /** Builds the goals for kernel calls of several steps, such as a swap-out or a migration. */
     private final KernelGoals goals;
 
-    private final Predicate<Op> allowed;
-    private final int maxSteps;
-
-    /** The address of a folio, and the number of steps to take on it. */
-    private record PartialWork(Address at, int steps) {}
-
-    /** The address of a folio to swap out, and the allocation that fails while its tags are saved. */
-    private record FailingSave(Address at, Op.Alloc failure) {}
+    private final GoalTransformers transformers;
+    private final FolioActions folioActions;
 
     /**
      * @param preset the size of the machine, and the operations that are enabled
@@ -78,8 +66,8 @@ final class MmActions {
         this.bounds = preset.bounds();
         this.arbitraries = arbitraries;
         this.goals = new KernelGoals(bounds, allowed.and(op -> preset.enables(Ops.kindOf(op))));
-        this.allowed = allowed;
-        this.maxSteps = maxSteps;
+        this.transformers = new GoalTransformers(allowed, maxSteps);
+        this.folioActions = new FolioActions(goals, transformers);
     }
 
     /**
@@ -97,14 +85,13 @@ final class MmActions {
                 .withAction(10, storeTag())
                 .withAction(3, storeData())
                 .withAction(5, loadData())
-                .withAction(10, onFolio("swap out", goals::swapOut))
-                .withAction(4, partlyOnFolio("swap out", goals::swapOut))
-                .withAction(3, failingSwapOut())
-                .withAction(3, onFolio("migrate", goals::migrate))
-                .withAction(5, partlyOnFolio("migrate", goals::migrate))
-                // To freeze a folio is to replace its PTEs with migration entries.
-                .withAction(3, onFolio("unmap for migration", goals::unmapForMigration))
-                .withAction(5, swapoff())
+                .withAction(10, folioActions.onFolio("swap out", goals::swapOut))
+                .withAction(4, folioActions.partlyOnFolio("swap out", goals::swapOut))
+                .withAction(3, folioActions.failingSwapOut())
+                .withAction(3, folioActions.onFolio("migrate", goals::migrate))
+                .withAction(5, folioActions.partlyOnFolio("migrate", goals::migrate))
+                .withAction(3, folioActions.onFolio("unmap for migration", goals::unmapForMigration))
+                .withAction(5, folioActions.swapoff())
                 .withAction(5, finishAllWork())
                 .withAction(3, Action.just(Transformer.mutate(CLEANUP, this::cleanUp)))
                 .withMaxTransformations(MAX_ACTIONS)
@@ -116,7 +103,7 @@ final class MmActions {
      * when all memory is free.
      */
     void cleanUp(Twin twin) {
-        Cleanup.end(resume(twin));
+        Cleanup.end(transformers.resume(twin));
     }
 
     // ---- Any operation
@@ -128,13 +115,13 @@ final class MmActions {
     private Action.Dependent<Twin> singleStep() {
         return twin -> drawOrSkip(
                 arbitraries.enabledOps(twin.machine()),
-                op -> transformer("step " + OpText.brief(op), () -> justStep(op)));
+                op -> transformers.following("step " + OpText.brief(op), () -> justStep(op)));
     }
 
     /** Takes one enabled step, and then finishes all unfinished calls. */
     private Action.Dependent<Twin> wholeCall() {
         return twin -> drawOrSkip(
-                arbitraries.enabledOps(twin.machine()), op -> transformer(OpText.brief(op), () -> wholeCallFrom(op)));
+                arbitraries.enabledOps(twin.machine()), op -> transformers.following(OpText.brief(op), () -> wholeCallFrom(op)));
     }
 
     /**
@@ -152,7 +139,7 @@ final class MmActions {
 
     /** Takes the whole call that begins with the step in {@code raced}, and repeats its race in the later steps. */
     private Transformer<Twin> wholeCallWithRace(Raced raced) {
-        return transformer(OpText.brief(raced), () -> {
+        return transformers.following(OpText.brief(raced), () -> {
             Op firstStep = raced.alone();
             return withRace(wholeCallFrom(firstStep), raced.race());
         });
@@ -167,7 +154,7 @@ final class MmActions {
     private Action.Dependent<Twin> rejectedStep(int minInterest) {
         return twin -> drawOrSkip(
                 arbitraries.rejectedOps(twin.machine(), minInterest),
-                op -> transformer("try " + OpText.brief(op), () -> justStep(op)));
+                op -> transformers.following("try " + OpText.brief(op), () -> justStep(op)));
     }
 
     // ---- Longer sequences, which random single steps would seldom complete
@@ -192,108 +179,34 @@ final class MmActions {
 
     /** Takes the page faults that an access needs, and then makes the access. */
     private Transformer<Twin> afterFaults(Access access, boolean write) {
-        return transformer(
+        return transformers.following(
                 "fault and " + OpText.brief(access.op()),
                 () -> goals.access(access.mm(), access.va(), write).then(justStep(access.op())));
     }
 
-    /**
-     * Does all steps of some work on a random mapped folio. The work, such as a swap-out, is a function from the
-     * folio's first page frame to a goal.
-     */
-    private Action.Dependent<Twin> onFolio(String name, Function<Pfn, Goal> work) {
-        return twin -> drawOrSkip(foliosFor(work, twin.machine()), at -> workAt(name, at, work));
-    }
-
-    /** Does only the first few steps of some work on a folio, so that the next actions race with its later steps. */
-    private Action.Dependent<Twin> partlyOnFolio(String name, Function<Pfn, Goal> work) {
-        Arbitrary<Integer> stepCounts = Arbitraries.of(2, 3, 4, 5, 6, 7);
-        return twin -> {
-            // Pair a random address with a random number of steps.
-            Optional<Arbitrary<PartialWork>> choices = foliosFor(work, twin.machine())
-                    .map(addresses -> Combinators.combine(addresses, stepCounts).as(PartialWork::new));
-            return drawOrSkip(choices, partial -> {
-                Function<Pfn, Goal> firstSteps = page -> work.apply(page).firstSteps(partial.steps());
-                return workAt(partial.steps() + " steps to " + name, partial.at(), firstSteps);
-            });
-        };
-    }
-
-    /**
-     * Swaps out a folio while one of the allocations for its saved tags fails, for example the second. The other
-     * actions can only make all of these allocations fail, or none. This action does nothing if the implementation must
-     * allocate exactly as pagetwin's reference implementation does.
-     */
-    private Action.Dependent<Twin> failingSwapOut() {
-        return twin -> {
-            boolean mayAllocateDifferently = twin.comparison().permitsDesignChoices();
-            // Pair a random address with a random allocation that fails.
-            Optional<Arbitrary<FailingSave>> choices = foliosFor(goals::swapOut, twin.machine())
-                    .filter(addresses -> mayAllocateDifferently)
-                    .map(addresses -> Combinators.combine(addresses, MmArbitraries.failingAllocations())
-                            .as(FailingSave::new));
-            return drawOrSkip(choices, save -> {
-                Function<Pfn, Goal> swapOut = page -> withFailure(goals.swapOut(page), save.failure());
-                return workAt("swap out tagalloc=" + save.failure(), save.at(), swapOut);
-            });
-        };
-    }
-
-    /** Draws an address whose folio needs at least one step of the work. Empty if there is no such address. */
-    private static Optional<Arbitrary<Address>> foliosFor(Function<Pfn, Goal> work, Machine m) {
-        return MmArbitraries.addresses(m, at -> hasNextStep(atFolio(m, at, work), m));
-    }
-
-    /** Whether a goal is not reached yet in this state. */
-    private static boolean hasNextStep(Goal goal, Machine m) {
-        return goal.next(m) != null;
-    }
-
-    /**
-     * Does the work on the folio at an address. The action names an address and not a page frame, so that it keeps its
-     * meaning when jqwik removes earlier actions.
-     */
-    private Transformer<Twin> workAt(String name, Address at, Function<Pfn, Goal> work) {
-        return Transformer.mutate(name + " " + text(at), twin -> resume(twin).takeStepsOf(atFolio(twin.machine(), at, work)));
-    }
-
-    /** The goal of the work for the folio that is mapped at an address. If none is mapped, there is nothing to do. */
-    private static Goal atFolio(Machine m, Address at, Function<Pfn, Goal> work) {
-        Pfn page = m.alive(at.mm()) ? m.mm(at.mm()).page(at.va()) : null;
-        return page == null ? Goal.REACHED : work.apply(m.head(page));
-    }
-
-    /** Starts swapoff unless it is running, and brings one swapped-out page back, which Linux calls unuse. */
-    private Action.Dependent<Twin> swapoff() {
-        return twin -> {
-            Machine m = twin.machine();
-            return drawOrSkip(
-                    MmArbitraries.addresses(m, at -> hasNextStep(goals.swapoff(at.mm(), at.va()), m)),
-                    at -> transformer("swapoff and unuse " + text(at), () -> goals.swapoff(at.mm(), at.va())));
-        };
-    }
-
     /** Finishes all calls that earlier actions have left unfinished. */
     private Action.Dependent<Twin> finishAllWork() {
-        return twin -> Arbitraries.just(
-                hasNextStep(goals.finishAllWork(), twin.machine())
-                        ? transformer("finish all work", goals::finishAllWork)
-                        : Transformer.noop());
+        return twin -> {
+            if (!hasNextStep(goals.finishAllWork(), twin.machine())) {
+                return Arbitraries.just(Transformer.noop());
+            }
+            return Arbitraries.just(transformers.following("finish all work", goals::finishAllWork));
+        };
     }
 
     // ---- Actions that test the implementation's optimised loops and its snapshots
 
     /** Adds actions that make a whole call on a range of pages in one step, which runs an optimised loop. */
     ActionChainArbitrary<Twin> withCallsOnRanges(ActionChainArbitrary<Twin> chains) {
-        return new RangeActions(bounds, call -> transformer(OpText.brief(call), () -> justStep(call))).addTo(chains);
+        return new RangeActions(bounds, call -> transformers.following(OpText.brief(call), () -> justStep(call))).addTo(chains);
     }
 
     /** The implementation saves its state and restores it, as it does in an exhaustive search. */
     Action<Twin> snapshot() {
-        return Action.just(transformer("save and restore the state", () -> justStep(new Bulk.Snapshot())));
+        return Action.just(transformers.following("save and restore the state", () -> justStep(new Bulk.Snapshot())));
     }
 
-    // ---- From goals to jqwik's transformers
+    // ---- Goals
 
     /** A goal that takes the given step, and then finishes all unfinished calls. */
     private Goal wholeCallFrom(Op first) {
@@ -312,48 +225,6 @@ final class MmActions {
             Op op = goal.next(m);
             return op != null && race.isPossible(m) ? new Raced(op, race) : op;
         };
-    }
-
-    /**
-     * Injects the allocation failure into each step of the goal that saves tags, if the specification allows it there.
-     */
-    private static Goal withFailure(Goal goal, Op.Alloc failing) {
-        return m -> {
-            Op op = goal.next(m);
-            if (!(op instanceof SavesTags save)) {
-                return op;
-            }
-            Op failingSave = save.withTagalloc(failing);
-            // The guard returns the reason why a step is rejected, or null.
-            boolean isPossible = failingSave.guard(m) == null;
-            return isPossible ? failingSave : op;
-        };
-    }
-
-    /**
-     * A transformer that takes steps until the goal is reached. A goal remembers its progress, and jqwik runs a
-     * transformer again for each shrunk chain. So the supplier creates a new goal for each run.
-     */
-    private Transformer<Twin> transformer(String text, Supplier<Goal> goal) {
-        return Transformer.mutate(text, twin -> resume(twin).takeStepsOf(goal.get()));
-    }
-
-    /** Returns a runner that takes further steps on the twin, within the user's restrictions and the limit on steps. */
-    private LiveRun resume(Twin twin) {
-        return new LiveRun(twin).restrictedTo(allowed).limitedTo(maxSteps);
-    }
-
-    /**
-     * Lets jqwik draw one of the choices, and turns that choice into a transformer. If the state offers no choice,
-     * {@code choices} is empty. The result is then a no-op, and jqwik draws another action.
-     */
-    private static <T> Arbitrary<Transformer<Twin>> drawOrSkip(
-            Optional<Arbitrary<T>> choices, Function<T, Transformer<Twin>> action) {
-        return choices.map(choice -> choice.map(action).dontShrink()).orElse(Arbitraries.just(Transformer.noop()));
-    }
-
-    private static String text(Address at) {
-        return "mm=" + at.mm() + " va=" + at.va();
     }
 
     /**

@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.jqwik;
 
-import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.generate.Weights;
-import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.core.TaggedSwap.Address;
 import dev.pagetwin.spec.id.RacingAccess;
@@ -26,9 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -37,18 +33,17 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.Tuple.Tuple2;
 
 /**
- * The random generators, which jqwik calls arbitraries, behind {@link MmActions}. They draw the machine on which a
- * chain (a random sequence of actions) runs. They also draw operations and addresses that fit the specification's
- * current state, the {@code Machine m}. A method returns an empty {@code Optional} if the state offers nothing to draw.
+ * The random generators, which jqwik calls arbitraries, behind {@link MmActions}. They draw operations and addresses
+ * that fit the specification's current state, the {@code Machine m}. A method returns an empty {@code Optional} if the
+ * state offers nothing to draw.
  *
  * <p>An <em>operation</em> is one kernel step with all its arguments, and its <em>kind</em> is the step without the
  * arguments. An operation's <em>guard</em> returns the reason why the operation is rejected in a state, or null. If it
- * returns null, the operation is <em>enabled</em>. A <em>preset</em> is a named machine size with a set of operations,
- * and a <em>design</em> is the implementation under test.
+ * returns null, the operation is <em>enabled</em>. A <em>preset</em> is a named machine size with a set of operations.
  *
  * <p>Where one draw depends on another, the usual tool is {@link Arbitrary#flatMap}. This class avoids it, since it
- * works only in jqwik's own threads. A chain must also run in the thread that watches for hangs, and outside a
- * property.
+ * works only in jqwik's own threads. A chain of actions must also run in the thread that watches for hangs, and outside
+ * a property.
  */
 final class MmArbitraries {
     /**
@@ -62,9 +57,6 @@ final class MmArbitraries {
      * drawn, since few steps access a PTE more often.
      */
     private static final int MAX_PTE_ACCESSES = 4;
-
-    /** The base weight of a preset. See {@link #presets}. */
-    private static final int PRESET_WEIGHT = 100;
 
     /** Caches all operations of each preset, with one inner list for each kind. Listing them is slow. */
     private static final Map<Preset, List<List<Op>>> OPS_BY_PRESET = new ConcurrentHashMap<>();
@@ -85,59 +77,12 @@ final class MmArbitraries {
         hasRaces = preset.hasRaces();
         // The alphabet of a preset is all its operations, with one list for each kind.
         for (List<Op> opsOfKind : OPS_BY_PRESET.computeIfAbsent(preset, Preset::alphabet)) {
-            addGroup(
-                    SUCCESSES_PER_FAILURE,
-                    opsOfKind.stream()
-                            .filter(allowed.and(op -> !Weights.injectsFailure(op)))
-                            .toList());
-            addGroup(
-                    /* factor= */ 1,
-                    opsOfKind.stream()
-                            .filter(allowed.and(Weights::injectsFailure))
-                            .toList());
+            List<Op> allowedOps = opsOfKind.stream().filter(allowed).toList();
+            List<Op> ordinaryOps = allowedOps.stream().filter(op -> !Weights.injectsFailure(op)).toList();
+            List<Op> failingOps = allowedOps.stream().filter(Weights::injectsFailure).toList();
+            addGroup(SUCCESSES_PER_FAILURE, ordinaryOps);
+            addGroup(/* factor= */ 1, failingOps);
         }
-    }
-
-    /**
-     * Draws a preset. The weights make sure that a preset with a rare operation comes up often enough:
-     *
-     * <ol>
-     *   <li>Each preset starts with a weight of 100 ({@link #PRESET_WEIGHT}).
-     *   <li>Each kind of operation adds another 100, divided evenly among the tiny presets (the presets that are small
-     *       enough for an exhaustive search) that have this kind. If four tiny presets have mremap, for example, each
-     *       of them gains 25.
-     *   <li>If the design only stores the tags of swapped-out pages, the weight of each preset that swaps is doubled.
-     * </ol>
-     */
-    static Arbitrary<Preset> presets(List<Preset> presets, Design design) {
-        Map<String, Long> tinyPresetCountByOperation = presets.stream()
-                .filter(Preset::isTiny)
-                .flatMap(preset -> preset.operations().stream())
-                .collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
-        List<Tuple2<Integer, Preset>> weighted = new ArrayList<>();
-        for (Preset preset : presets) {
-            long weight = PRESET_WEIGHT;
-            if (preset.isTiny()) {
-                weight += preset.operations().stream()
-                        .mapToLong(name -> PRESET_WEIGHT / tinyPresetCountByOperation.getOrDefault(name, 1L))
-                        .sum();
-            }
-            if (design.onlyStoresSwapTags() && preset.swapsOut()) {
-                weight *= 2;
-            }
-            weighted.add(Tuple.of((int) weight, preset));
-        }
-        return Arbitraries.frequency(weighted);
-    }
-
-    /**
-     * Draws a variant of a preset. Variants differ in the number of granules (the tagged units of a page) and of tag
-     * values. If the CPU model matters to the variant and is not prescribed, one of the design's CPU models is drawn.
-     */
-    static Arbitrary<Preset> variants(Preset preset, Design design) {
-        return Combinators.combine(
-                        Arbitraries.of(DesignPresets.forRandomRuns(preset, design)), Arbitraries.of(design.cpus()))
-                .as((variant, cpu) -> variant.runsOnAnyCpu() ? variant.on(cpu) : variant);
     }
 
     /** Adds a group of operations of one kind, unless it is empty. Its weight is the kind's weight times the factor. */

@@ -18,9 +18,11 @@ record QuietReporter(Reporter shown, BooleanSupplier hidesTables, BooleanSupplie
     @Override
     public void publishValue(String key, String value) {
         boolean isTable = key.endsWith(") " + LockstepChains.OPERATIONS) || key.endsWith(") " + LockstepChains.PRESETS);
-        boolean hidden =
-                isTable && hidesTables.getAsBoolean() || value.contains(RESULT_HEADING) && hidesResult.getAsBoolean();
-        if (!hidden) {
+        if (isTable && hidesTables.getAsBoolean()) {
+            return;
+        }
+        boolean isHiddenResult = value.contains(RESULT_HEADING) && hidesResult.getAsBoolean();
+        if (!isHiddenResult) {
             shown.publishValue(key, value);
         }
     }

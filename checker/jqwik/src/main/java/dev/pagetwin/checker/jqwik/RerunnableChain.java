@@ -44,7 +44,13 @@ final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
     public Stream<Shrinkable<ActionChain<Twin>>> shrink() {
         boolean hasRun = values.stream().anyMatch(value -> value.running() != RunningState.NOT_RUN);
         boolean isStuck = values.stream().anyMatch(value -> value.running() == RunningState.RUNNING);
-        return !isStuck && (hasRun || stillDiverges()) ? candidates().map(RerunnableChain::new) : Stream.empty();
+        if (isStuck) {
+            return Stream.empty();
+        }
+        if (!hasRun && !stillDiverges()) {
+            return Stream.empty();
+        }
+        return candidates().map(RerunnableChain::new);
     }
 
     /**

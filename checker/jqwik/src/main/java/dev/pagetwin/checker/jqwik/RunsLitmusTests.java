@@ -4,8 +4,8 @@ import java.nio.file.Path;
 import org.apiguardian.api.API;
 
 /**
- * A test class that runs litmus tests. The second program has the base class for those. Through this interface,
- * {@link UnusedTestFileFinder} can tell that a project has such a test, without depending on that program.
+ * A test class that runs litmus tests. The module of pagetwin-linux has the base class for such tests. Through this
+ * interface, {@link UnusedTestFileFinder} can tell that a project has such a test, without depending on that module.
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public interface RunsLitmusTests {

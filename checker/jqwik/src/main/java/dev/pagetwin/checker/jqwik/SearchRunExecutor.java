@@ -39,24 +39,26 @@ record SearchRunExecutor(Predicate<Op> allowed, int maxSteps, Path reports) {
         Watchdog.watch(() -> {
             int done = 0;
             for (PlannedRun planned : runs) {
-                progress.at(
-                        "run " + (done + 1) + " of " + runs.size() + ", "
-                                + planned.preset().name(),
-                        done,
-                        runs.size());
+                String activity = "run " + (done + 1) + " of " + runs.size() + ", " + planned.preset().name();
+                progress.at(activity, done, runs.size());
                 done++;
-                LiveRun run = new LiveRun(planned.boot(statistics.recordRunStart("run", planned.design(), planned.preset())))
-                        .restrictedTo(allowed)
-                        .limitedTo(Math.min(maxSteps, planned.maxSteps()));
-                RandomSearch.Found found = planned.execute(run);
-                if (found != null) {
-                    ChainSetup setup =
-                            new ChainSetup(planned.design(), found.preset(), planned.compare(), allowed, reports);
-                    throw new DivergenceError(setup, found.ops(), found.divergence(), List.of());
-                }
-                statistics.recordRunEnd(run.twin());
+                executeRun(planned, statistics);
             }
             return runs;
         });
+    }
+
+    /** Executes one run, and counts its steps in the statistics. Throws a {@link DivergenceError} if the run fails. */
+    private void executeRun(PlannedRun planned, ChainStatistics statistics) {
+        LiveRun run = new LiveRun(planned.boot(statistics.recordRunStart("run", planned.design(), planned.preset())))
+                .restrictedTo(allowed)
+                .limitedTo(Math.min(maxSteps, planned.maxSteps()));
+        RandomSearch.Found found = planned.execute(run);
+        if (found != null) {
+            ChainSetup setup =
+                    new ChainSetup(planned.design(), found.preset(), planned.compare(), allowed, reports);
+            throw new DivergenceError(setup, found.ops(), found.divergence(), List.of());
+        }
+        statistics.recordRunEnd(run.twin());
     }
 }

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -30,7 +31,7 @@ import net.jqwik.api.state.ActionChainArbitrary;
  *
  * <p>A bulk call is a whole call on a range of pages ({@link RangeActions}). A preset is a named machine size with a
  * set of operations. A wide machine is a preset's machine, enlarged to have room for such ranges
- * ({@link WideMachines}).
+ * ({@link MachineArbitraries}).
  */
 record TestSetup(LockstepChains settings) {
     /** The share of the chains that run on a wide machine, where they can. */
@@ -54,22 +55,21 @@ record TestSetup(LockstepChains settings) {
             statistics.addUntested("whole calls on ranges, which cannot keep to presets or restrictions");
         }
         RandomGenerator<Preset> anyPreset =
-                MmArbitraries.presets(settings.presets, settings.design).generator(genSize);
+                MachineArbitraries.presets(settings.presets, settings.design).generator(genSize);
         Map<Preset, MmArbitraries> arbitrariesByPreset = new ConcurrentHashMap<>();
         // The draws are nested by hand, because jqwik never shrinks a chain that comes from flatMap.
         return random -> {
             Preset preset = anyPreset.next(random).value();
-            boolean isWide = makesBulkCalls() && WideMachines.canWiden(preset) && random.nextInt(100) < PERCENT_WIDE;
+            boolean isWide = makesBulkCalls() && MachineArbitraries.canWiden(preset) && random.nextInt(100) < PERCENT_WIDE;
             Arbitrary<Preset> machines =
-                    isWide ? WideMachines.of(preset, settings.design) : MmArbitraries.variants(preset, settings.design);
+                    isWide ? MachineArbitraries.wideVariants(preset, settings.design) : MachineArbitraries.variants(preset, settings.design);
             Preset machine = machines.generator(genSize).next(random).value();
             MmArbitraries arbitraries =
                     arbitrariesByPreset.computeIfAbsent(preset, key -> new MmArbitraries(preset, settings.allowed));
             MmActions actions = new MmActions(
                     preset.withBounds(machine.bounds()), arbitraries, settings.allowed, settings.maxSteps);
-            return new RerunnableChain(chains(machine, isWide, actions, statistics)
-                    .generator(genSize)
-                    .next(random));
+            Arbitrary<LockstepChain> chainsOnMachine = chains(machine, isWide, actions, statistics);
+            return new RerunnableChain(chainsOnMachine.generator(genSize).next(random));
         };
     }
 
@@ -86,11 +86,12 @@ record TestSetup(LockstepChains settings) {
             Preset machine, boolean isWide, MmActions actions, ChainStatistics statistics) {
         // jqwik boots a new twin each time it reruns the chain to shrink it. The statistics count only the first run.
         AtomicInteger boots = new AtomicInteger();
-        ActionChainArbitrary<Twin> chains = actions.chains(() -> new Twin(
-                machine.bounds(),
-                settings.design,
-                settings.compare,
-                boots.incrementAndGet() == 1 ? statistics.recordRunStart("chain", settings.design, machine) : RunObserver.NONE));
+        ActionChainArbitrary<Twin> chains = actions.chains(() -> {
+            boolean isFirstRun = boots.incrementAndGet() == 1;
+            RunObserver stepCounter =
+                    isFirstRun ? statistics.recordRunStart("chain", settings.design, machine) : RunObserver.NONE;
+            return new Twin(machine.bounds(), settings.design, settings.compare, stepCounter);
+        });
         if (isWide) {
             chains = actions.withCallsOnRanges(chains);
         }
@@ -143,26 +144,35 @@ record TestSetup(LockstepChains settings) {
         if (settings.maxSteps < Integer.MAX_VALUE) {
             statistics.addUntested("runs of more than " + Phrases.count(settings.maxSteps, "step"));
         }
-        // If the same test class also runs a search, that search judges the coverage instead.
         if (!settings.leavesCoverageToSearch) {
-            statistics.requireDesign(settings.design);
+            statistics.requirements().requireDesign(settings.design);
             statistics.addUntested(ScopeSummary.REAL_LINUX);
-            for (String reason : DesignPresets.skipReasons(settings.requestedPresets, settings.design)) {
-                // A built-in design may be unable to run in some default presets. That is listed as untested only if
-                // the test has named the presets.
-                if (hasNamedPresets() || settings.design instanceof UserDesign) {
-                    statistics.addUntested(ScopeSummary.skippedRuns(reason));
-                } else {
-                    statistics.addDetailLine(ScopeSummary.skippedRuns(reason));
-                }
-            }
-            DesignPresets.notes(settings.requestedPresets, settings.design).forEach(statistics::addDetailLine);
+            notePresetsOfDesign(statistics);
             if (settings.requiresFullCoverage) {
-                statistics.requirePresetsAndOperations(
-                        hasNamedPresets() ? settings.presets : List.of(),
-                        Ops.KINDS.stream().filter(settings::allowsAnyStepOf).toList());
+                requireFullCoverage(statistics.requirements());
             }
         }
         return statistics;
+    }
+
+    /** Notes which presets the design cannot run in, and which presets were adapted to the design. */
+    private void notePresetsOfDesign(ChainStatistics statistics) {
+        for (String reason : DesignPresets.skipReasons(settings.requestedPresets, settings.design)) {
+            // A built-in design may be unable to run in some default presets. That is listed as untested only if the
+            // test has named the presets.
+            if (hasNamedPresets() || settings.design instanceof UserDesign) {
+                statistics.addUntested(ScopeSummary.skippedRuns(reason));
+            } else {
+                statistics.addDetailLine(ScopeSummary.skippedRuns(reason));
+            }
+        }
+        DesignPresets.notes(settings.requestedPresets, settings.design).forEach(statistics::addDetailLine);
+    }
+
+    /** Requires a run in each preset that the test has named, and a step of each operation that the test allows. */
+    private void requireFullCoverage(CoverageRequirements requirements) {
+        List<Preset> namedPresets = hasNamedPresets() ? settings.presets : List.of();
+        List<OpKind> allowedKinds = Ops.KINDS.stream().filter(settings::allowsAnyStepOf).toList();
+        requirements.requirePresetsAndOperations(namedPresets, allowedKinds);
     }
 }

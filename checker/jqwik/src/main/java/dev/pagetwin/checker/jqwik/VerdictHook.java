@@ -3,6 +3,7 @@ package dev.pagetwin.checker.jqwik;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import net.jqwik.api.Example;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
@@ -26,12 +27,11 @@ public final class VerdictHook implements AroundPropertyHook {
         // Whether pagetwin has reported the verdict, so that jqwik's report would only repeat it. The @Example tests of
         // a contract always report their own.
         AtomicBoolean verdictReported = new AtomicBoolean(printsOwnVerdict(context.targetMethod()));
-        boolean wantsTables = !context.findRepeatableAnnotations(StatisticsReport.class)
-                        .isEmpty()
-                || !context.findAnnotationsInContainer(StatisticsReport.class).isEmpty();
+        boolean wantsTables = hasStatisticsReport(context);
         boolean hasOnlyChain = takesAtMostAChain(context.targetMethod());
-        context.wrapReporter(shown -> new QuietReporter(
-                shown, () -> statistics.hasStartedARun() && !wantsTables, () -> verdictReported.get() && hasOnlyChain));
+        BooleanSupplier hidesTables = () -> statistics.hasStartedARun() && !wantsTables;
+        BooleanSupplier hidesResult = () -> verdictReported.get() && hasOnlyChain;
+        context.wrapReporter(shown -> new QuietReporter(shown, hidesTables, hidesResult));
 
         try {
             PropertyExecutionResult result = property.execute();
@@ -45,7 +45,7 @@ public final class VerdictHook implements AroundPropertyHook {
                 if (wantsTables) {
                     statistics.detailLines().forEach(note -> System.out.println("pagetwin: " + note));
                 }
-            } else if (result.throwable().map(Throwable::getCause).orElse(null) instanceof DetailedFailure) {
+            } else if (hasDetailedFailure(result)) {
                 // This error lists the steps. For any other error, jqwik's report is needed to show them.
                 verdictReported.set(true);
             }
@@ -53,6 +53,16 @@ public final class VerdictHook implements AroundPropertyHook {
         } finally {
             ConsoleStatusLine.endWithoutPass();
         }
+    }
+
+    /** Whether the property or its class asks for jqwik's tables of statistics. */
+    private static boolean hasStatisticsReport(PropertyLifecycleContext context) {
+        return !context.findRepeatableAnnotations(StatisticsReport.class).isEmpty()
+                || !context.findAnnotationsInContainer(StatisticsReport.class).isEmpty();
+    }
+
+    private static boolean hasDetailedFailure(PropertyExecutionResult result) {
+        return result.throwable().map(Throwable::getCause).orElse(null) instanceof DetailedFailure;
     }
 
     /**
@@ -69,9 +79,10 @@ public final class VerdictHook implements AroundPropertyHook {
      */
     private static boolean takesAtMostAChain(Method test) {
         Parameter[] parameters = test.getParameters();
-        return parameters.length == 0
-                || parameters.length == 1
-                        && (parameters[0].getType() == ActionChain.class || TestMethods.isSeed(parameters[0]));
+        if (parameters.length != 1) {
+            return parameters.length == 0;
+        }
+        return parameters[0].getType() == ActionChain.class || TestMethods.isSeed(parameters[0]);
     }
 
     /** Whether the test is one that a contract defines and that prints its own verdict. */

@@ -365,7 +365,7 @@ class LockstepChainsTest {
     void eachDesignOfAPropertyNeedsAChainAndItsOwnConditions() {
         ChainStatistics statistics = new ChainStatistics();
         Preset preset = Presets.get("tiny-swap");
-        List.of("mte", "mte-slab", "mte-compressed").forEach(name -> statistics.requireDesign(Designs.named(name)));
+        List.of("mte", "mte-slab", "mte-compressed").forEach(name -> statistics.requirements().requireDesign(Designs.named(name)));
         RunObserver first = statistics.recordRunStart("chain", Designs.named("mte"), preset);
         first.onStep(Machine.boot(preset.bounds()), preset.alphabet().get(0).get(0), Result.OK);
         first.onConditionChecked("savesTags", true);

@@ -45,7 +45,7 @@ final class ReplayTarget implements FuzzTarget {
         byte[] repaired = InputRepair.of(input);
         Counterexample cex = CexTarget.parsed(repaired);
         Design design = cex == null ? null : Stage.design(cex);
-        if (design == null || ReplayCost.replay(cex) > MAX) {
+        if (design == null || ReplayCost.costOfReplay(cex) > MAX) {
             return false;
         }
         CexFile file = new CexFile("some/file.cex", new String(repaired, StandardCharsets.UTF_8), cex);
@@ -53,7 +53,7 @@ final class ReplayTarget implements FuzzTarget {
         Divergence found =
                 Run.of(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
         if (cex.steps().size() <= MAX_SHRUNK
-                && FailureIdentity.of(cex.divergence()).keeps(found)) {
+                && FailureIdentity.of(cex.divergence()).matches(found)) {
             Counterexample shrunk = CexFileShrinker.shrunk(cex, design, Stop.NEVER);
             if (shrunk.steps().size() > cex.steps().size()) {
                 throw new AssertionError("longer than before:\n" + Counterexamples.print(shrunk));

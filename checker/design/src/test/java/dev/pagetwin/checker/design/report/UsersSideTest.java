@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Texts;
+import dev.pagetwin.checker.model.cex.DivergenceSanitiser;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.RecordedRun;
@@ -73,7 +73,7 @@ class UsersSideTest {
             Design design = UserDesign.load("example." + name, List.of(classes));
             Counterexample cex = CompiledDesigns.run(design, compare, steps);
             RecordedRun recording = RecordedRun.of(cex, design);
-            assertThat(Texts.sanitise(recording.divergence()))
+            assertThat(DivergenceSanitiser.sanitise(recording.divergence()))
                     .as("recording changes nothing")
                     .isEqualTo(cex.divergence());
             return new Report(cex, recording, design);

@@ -25,7 +25,6 @@ import java.util.List;
  * </pre>
  *
  * <p>The caller reads the name of the field and of the preset. The methods here get the {@code key=value} words.
- * {@code words.hasKey(key)} tests whether the next word has that key, and {@code words.end()} throws if a word is left.
  *
  * <p>The sizes count processes ({@code mms}), pages of an address space ({@code vas}), page frames ({@code pages}),
  * swap slots, tags per page ({@code granules}), and the values that a tag and a page's data can have. Optional sizes
@@ -107,10 +106,7 @@ public final class BoundsReader {
         return sizes.toBounds(profile).withRegions(readRegions(words, sizes));
     }
 
-    /**
-     * Reads the numbers of a {@code bounds} field. {@code number(min, max)} parses a value, and throws if it is out of
-     * range.
-     */
+    /** Reads the numbers of a {@code bounds} field. */
     static Sizes readSizes(WordCursor words) throws CexException {
         int mms = nextSizeValue(words, "mms").parseNumber(1, Bounds.MAX_MMS);
         int vas = nextSizeValue(words, "vas").parseNumber(1, Va.MAX);
@@ -188,8 +184,7 @@ public final class BoundsReader {
      * @throws CexException if a setting is missing or malformed
      */
     public static Profile readProfile(WordCursor words) throws CexException {
-        // choice() returns the value from the array whose spelling, given by the function, equals the word. "save" says
-        // when tags are saved for swap, and "device" says whether the swap device is synchronous.
+        // "save" says when tags are saved for swap, and "device" says whether the swap device is synchronous.
         SaveAt save = FieldCursor.parseChoice(nextProfileValue(words, "save"), SaveAt.values(), ValueText::text);
         String slotCache = FieldCursor.parseChoice(nextProfileValue(words, "slotcache"), new String[] {"on", "off"}, text -> text);
         Device device = FieldCursor.parseChoice(nextProfileValue(words, "device"), Device.values(), ValueText::text);
@@ -201,12 +196,14 @@ public final class BoundsReader {
         }
         // If the next word is not cpu=, it must be claim=. An unknown word thus gets the error for a malformed claim=.
         boolean expectsClaim = words.hasMore() && !words.nextHasKey("cpu");
-        Claim claim = expectsClaim
-                ? FieldCursor.parseChoice(nextProfileValue(words, "claim"), NON_DEFAULT_CLAIMS, ValueText::text)
-                : Claim.ON_DEMAND;
-        Cpu cpu = words.nextHasKey("cpu")
-                ? FieldCursor.parseChoice(nextProfileValue(words, "cpu"), Cpu.ALL.toArray(Cpu[]::new), Cpu::text)
-                : Cpu.DEFAULT;
+        Claim claim = Claim.ON_DEMAND;
+        if (expectsClaim) {
+            claim = FieldCursor.parseChoice(nextProfileValue(words, "claim"), NON_DEFAULT_CLAIMS, ValueText::text);
+        }
+        Cpu cpu = Cpu.DEFAULT;
+        if (words.nextHasKey("cpu")) {
+            cpu = FieldCursor.parseChoice(nextProfileValue(words, "cpu"), Cpu.ALL.toArray(Cpu[]::new), Cpu::text);
+        }
         words.requireEndOfLine();
         return new Profile(save, slotCache.equals("on"), device, scrub, claim, cpu);
     }

@@ -18,7 +18,7 @@ public final class CexException extends Exception {
 
     /** Any other problem, with what to do about it. */
     public CexException(String file, int line, int column, String problem) {
-        super(Texts.printable(file) + ":" + line + ":" + column + ": " + problem);
+        super(CexTextRules.printable(file) + ":" + line + ":" + column + ": " + problem);
         this.line = line;
         this.column = column;
         this.problem = problem;

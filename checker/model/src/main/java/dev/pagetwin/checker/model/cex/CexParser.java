@@ -47,10 +47,9 @@ import java.util.regex.Pattern;
  * <p>{@link Counterexample} says what the fields mean. {@code harm} and {@code why} are optional. {@link CexPrinter}
  * writes the format.
  *
- * <p>The parser reads through three cursors. {@link LineCursor} moves through the lines, {@link FieldCursor} through the fields
- * in their fixed order, and {@link WordCursor} through the words of one field. On each cursor, {@code next()} takes the next
- * item. {@code end()} throws if anything is left. {@code word.unexpected(expected)} makes an error at that word, which
- * says what was found and what was expected.
+ * <p>The parser reads through three cursors. {@link LineCursor} moves through the lines, {@link FieldCursor} through
+ * the fields in their fixed order, and {@link WordCursor} through the words of one field.
+ * {@code word.unexpected(expected)} makes an error at that word, which says what was found and what was expected.
  */
 public final class CexParser {
     /** Matches the {@code harm} field. The groups are the step, the violated property, and a sentence. */
@@ -58,6 +57,9 @@ public final class CexParser {
 
     private final LineCursor lines;
     private final FieldCursor fields;
+
+    /** The machine of a counterexample: the name of its configuration, and its sizes and settings. */
+    private record PresetAndBounds(String preset, Bounds bounds) {}
 
     private CexParser(LineCursor lines) {
         this.lines = lines;
@@ -71,21 +73,12 @@ public final class CexParser {
     private Counterexample readFile() throws CexException {
         readVersion();
 
-        // The header. Each call of a method of "fields" reads the next field. The string argument describes the
-        // expected value, for an error message.
+        // The header. Each string argument describes the expected value, for an error message.
         String id = fields.readName("an id");
         String title = fields.readFreeText("a title");
         String design = fields.readDesignName();
         String bug = fields.readName("the id of a bug, or none");
-        // The field "bounds" has the preset and the sizes. The field "profile" follows it.
-        WordCursor words = fields.next();
-        Word presetWord = words.next();
-        String preset = FieldCursor.parsePresetName(presetWord);
-        BoundsReader.Sizes sizes = BoundsReader.readSizes(words);
-        List<Region> regions = BoundsReader.readRegions(words, sizes);
-        Bounds bounds = sizes.toBounds(BoundsReader.readProfile(fields.next())).withRegions(regions);
-        BoundsReader.requireStorageForScrub(bounds, presetWord);
-        // The fields "compare" and "verdict". choice() reads one of the given values, each spelled by the function.
+        PresetAndBounds machine = readBoundsAndProfile();
         Compare compare = fields.readChoice(Compare.values(), ValueText::text);
         FailureClass failure = fields.readChoice(FailureClass.values(), FailureClass::verdict);
         List<String> broken = readBrokenProperties();
@@ -94,19 +87,17 @@ public final class CexParser {
         readSeparator();
 
         // The steps.
-        StepReader reader = new StepReader(bounds);
+        StepReader reader = new StepReader(machine.bounds());
         List<String> description = reader.readDescription(lines);
         List<Step> steps = reader.readSteps(lines);
 
         // The footer. Any steps after the failing step lead to the harm that user space sees.
         int failingStep = readFailingStep(steps.size());
         List<Difference> differences = DifferenceReader.readDifferences(lines);
-        // isThere() tests whether the file has the next field, which here is the optional "harm".
         boolean hasHarm = fields.isNextPresentElseSkip();
         End end = hasHarm ? new End(steps.subList(failingStep, steps.size()), readHarm(steps.size())) : null;
-        boolean isAtSeparator = lines.nextStartsWith(CexPrinter.SECTION_SEPARATOR);
-        // Printer.RULE is the separator "---". If it comes now, the optional field "why" is absent.
-        String why = isAtSeparator ? "" : fields.readFreeText("the root cause in a sentence");
+        boolean hasWhy = !lines.nextStartsWith(CexPrinter.SECTION_SEPARATOR);
+        String why = hasWhy ? fields.readFreeText("the root cause in a sentence") : "";
         readSeparator();
         lines.requireEndOfFile();
         return new Counterexample(
@@ -114,8 +105,8 @@ public final class CexParser {
                 title,
                 design,
                 bug.equals("none") ? null : bug,
-                preset,
-                bounds,
+                machine.preset(),
+                machine.bounds(),
                 compare,
                 minimal,
                 source,
@@ -124,6 +115,18 @@ public final class CexParser {
                 new Divergence(failure, failingStep, differences, broken),
                 end,
                 why);
+    }
+
+    /** Reads the field {@code bounds}, which has the preset and the sizes, and then the field {@code profile}. */
+    private PresetAndBounds readBoundsAndProfile() throws CexException {
+        WordCursor words = fields.next();
+        Word presetWord = words.next();
+        String preset = FieldCursor.parsePresetName(presetWord);
+        BoundsReader.Sizes sizes = BoundsReader.readSizes(words);
+        List<Region> regions = BoundsReader.readRegions(words, sizes);
+        Bounds bounds = sizes.toBounds(BoundsReader.readProfile(fields.next())).withRegions(regions);
+        BoundsReader.requireStorageForScrub(bounds, presetWord);
+        return new PresetAndBounds(preset, bounds);
     }
 
     /** Reads the first line. Text after the version is a comment. */
@@ -138,7 +141,6 @@ public final class CexParser {
         Word version = words.next();
         if (!version.is(String.valueOf(CexPrinter.VERSION))) {
             String newest = "version " + CexPrinter.VERSION + ", which this tool reads";
-            // isEnd() means that the line has ended, so that the version is missing.
             throw version.isEndOfLine()
                     ? version.unexpected(newest)
                     : version.unexpected("version " + version.quoted(), newest);
@@ -161,14 +163,13 @@ public final class CexParser {
         }
         addProperty(word, word.text(), broken);
         words.requireEndOfLine();
-        // Refuse a list that is too long for one line.
         FieldCursor.requireFitsOnLine(word, String.join(", ", broken).length());
         return broken;
     }
 
     /** Adds a name to {@code broken}, unless it is malformed or repeated. An error points at {@code word}. */
     private static void addProperty(Word word, String name, List<String> broken) throws CexException {
-        if (!Texts.isPropertyName(name)) {
+        if (!CexTextRules.isPropertyName(name)) {
             throw word.unexpected("the name of a property" + (broken.isEmpty() ? ", or none" : ""));
         }
         if (broken.contains(name)) {
@@ -177,7 +178,7 @@ public final class CexParser {
         broken.add(name);
     }
 
-    /** Reads the {@code minimal} field. Its <i>phrase</i> is the whole value, with all its words. */
+    /** Reads the {@code minimal} field. */
     private Minimal readMinimal() throws CexException {
         Word phrase = fields.next().restAsPhrase();
         Minimal minimal = Minimal.parse(phrase.text());
@@ -206,7 +207,6 @@ public final class CexParser {
         }
         Word number = words.next();
         boolean hasHarm = lines.hasField("harm");
-        // number() parses the word, and checks that it lies in the range.
         int failingStep = hasHarm ? number.parseNumber(1, steps) : steps;
         if (!number.is(String.valueOf(failingStep))) {
             throw number.unexpected(failingStep + ", the last step");
@@ -219,14 +219,13 @@ public final class CexParser {
     private Harm readHarm(int lastStep) throws CexException {
         Word phrase = fields.next().restAsPhrase();
         Matcher parts = HARM.matcher(phrase.text());
-        if (!parts.matches()
-                || !String.valueOf(lastStep).equals(parts.group(1))
-                || !Texts.isFreeText(String.valueOf(parts.group(3)), Texts.MAX_DESCRIPTION_LENGTH)) {
+        boolean namesLastStep = parts.matches() && String.valueOf(lastStep).equals(parts.group(1));
+        if (!namesLastStep
+                || !CexTextRules.isFreeText(String.valueOf(parts.group(3)), CexLimits.MAX_DESCRIPTION_LENGTH)) {
             throw phrase.unexpected(
                     "such as 'step " + lastStep + ", NoLostTags: the tags that A stored at v0 are lost'");
         }
-        // Refuse a value that is too long for one line.
-        FieldCursor.requireFitsOnLine(phrase, Texts.length(phrase.text()));
+        FieldCursor.requireFitsOnLine(phrase, CexTextRules.length(phrase.text()));
         return HarmReader.read(String.valueOf(parts.group(2)), String.valueOf(parts.group(3)));
     }
 }

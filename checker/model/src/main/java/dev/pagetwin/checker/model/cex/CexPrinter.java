@@ -9,12 +9,14 @@ import dev.pagetwin.spec.Profile.Claim;
 import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.tagstorage.RegionText;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
 /**
- * Prints a counterexample in its canonical form; {@link CexParser} shows an example. The columns of the steps have fixed
- * widths, so changing a step gives a one-line diff. Text wider than {@link Texts#WRAP_WIDTH} continues on an indented line.
+ * Prints a counterexample in its canonical form; {@link CexParser} shows an example. The columns of the steps have
+ * fixed widths, so changing a step gives a one-line diff. Text wider than {@link CexLimits#WRAP_WIDTH} continues on an
+ * indented line.
  */
 public final class CexPrinter {
     static final int VERSION = 2;
@@ -24,7 +26,7 @@ public final class CexPrinter {
 
     private static final int OP_NAME_WIDTH = 21;
     private static final int ARGUMENTS_WIDTH = 34;
-    private static final String INDENTATION = " ".repeat(Texts.FIELD_NAME_WIDTH);
+    private static final String INDENTATION = " ".repeat(CexLimits.FIELD_NAME_WIDTH);
 
     private final StringBuilder out = new StringBuilder();
 
@@ -58,63 +60,83 @@ public final class CexPrinter {
     }
 
     /** Formats the machine's sizes, such as {@code mms=1 vas=2}. Optional sizes are left out at their defaults. */
-    public static String formatBounds(Bounds b) {
-        return "mms=" + b.mms() + " vas=" + b.vas() + " pages=" + b.pages() + " slots=" + b.slots() + " granules="
-                + b.granules() + " tags=" + b.tags() + " data=" + b.data()
-                + (b.offsets() > 0 ? " offsets=" + b.offsets() : "")
-                + (b.order() == 0 ? "" : " order=" + b.order())
-                + (b.devices() == 1 ? "" : " devices=" + b.devices())
-                + (b.cont() == 0 ? "" : " cont=" + b.cont())
-                + (b.regions().isEmpty()
-                        ? ""
-                        : " ratio=" + b.regions().get(0).ratio() + " regions=" + RegionText.print(b.regions()));
+    public static String formatBounds(Bounds bounds) {
+        List<String> words = new ArrayList<>(List.of(
+                "mms=" + bounds.mms(),
+                "vas=" + bounds.vas(),
+                "pages=" + bounds.pages(),
+                "slots=" + bounds.slots(),
+                "granules=" + bounds.granules(),
+                "tags=" + bounds.tags(),
+                "data=" + bounds.data()));
+        if (bounds.offsets() > 0) {
+            words.add("offsets=" + bounds.offsets());
+        }
+        if (bounds.order() != 0) {
+            words.add("order=" + bounds.order());
+        }
+        if (bounds.devices() != 1) {
+            words.add("devices=" + bounds.devices());
+        }
+        if (bounds.cont() != 0) {
+            words.add("cont=" + bounds.cont());
+        }
+        if (!bounds.regions().isEmpty()) {
+            words.add("ratio=" + bounds.regions().get(0).ratio());
+            words.add("regions=" + RegionText.print(bounds.regions()));
+        }
+        return String.join(" ", words);
     }
 
     /** Formats the machine's options, such as {@code save=unmap}. The last three are left out at their defaults. */
-    public static String formatProfile(Profile p) {
-        return "save=" + ValueText.text(p.save()) + " slotcache=" + (p.slotCache() ? "on" : "off") + " device="
-                + ValueText.text(p.device()) + (p.scrub() ? " scrub=on" : "")
-                + (p.claim() == Claim.ON_DEMAND ? "" : " claim=" + ValueText.text(p.claim()))
-                + (p.cpu().equals(Cpu.DEFAULT) ? "" : " cpu=" + p.cpu().text());
+    public static String formatProfile(Profile profile) {
+        List<String> words = new ArrayList<>();
+        words.add("save=" + ValueText.text(profile.save()));
+        words.add("slotcache=" + (profile.slotCache() ? "on" : "off"));
+        words.add("device=" + ValueText.text(profile.device()));
+        if (profile.scrub()) {
+            words.add("scrub=on");
+        }
+        if (profile.claim() != Claim.ON_DEMAND) {
+            words.add("claim=" + ValueText.text(profile.claim()));
+        }
+        if (!profile.cpu().equals(Cpu.DEFAULT)) {
+            words.add("cpu=" + profile.cpu().text());
+        }
+        return String.join(" ", words);
     }
 
+    /** Prints the description, and then a line for each step. */
     private void printSteps(Counterexample cex) {
-        cex.description().forEach(text -> printLine(text.isEmpty() ? "#" : "# " + text));
-        int width = Math.max(2, String.valueOf(cex.allSteps().size()).length());
-        int number = 0;
-        for (Counterexample.Step step : cex.allSteps()) {
-            number++;
-            String head = pad(String.valueOf(number), width) + "  "
-                    + pad(Ops.kindOf(step.op()).name(), OP_NAME_WIDTH) + "  ";
-            String args = OpText.args(step.op());
-            String result = "= " + step.result().text();
-            String row = head + pad(args, ARGUMENTS_WIDTH) + "  " + result;
-            // If the row is too wide, drop the padding of the arguments, or else put the result on its own line.
-            if (row.length() <= Texts.WRAP_WIDTH) {
-                printLine(row);
-            } else if (args.isEmpty()) {
-                printLine(head + result);
-            } else {
-                Texts.wrap(head, args, Texts.WRAP_WIDTH).forEach(this::printLine);
-                printLine(" ".repeat(head.length()) + result);
-            }
+        for (String text : cex.description()) {
+            printLine(text.isEmpty() ? "#" : "# " + text);
+        }
+        List<Counterexample.Step> steps = cex.allSteps();
+        int numberWidth = Math.max(2, String.valueOf(steps.size()).length());
+        for (int i = 0; i < steps.size(); i++) {
+            printStep(pad(String.valueOf(i + 1), numberWidth), steps.get(i));
+        }
+    }
+
+    private void printStep(String paddedNumber, Counterexample.Step step) {
+        String numberAndName = paddedNumber + "  " + pad(Ops.kindOf(step.op()).name(), OP_NAME_WIDTH) + "  ";
+        String args = OpText.args(step.op());
+        String result = "= " + step.result().text();
+        String row = numberAndName + pad(args, ARGUMENTS_WIDTH) + "  " + result;
+        // If the row is too wide, drop the padding of the arguments, or else put the result on its own line.
+        if (row.length() <= CexLimits.WRAP_WIDTH) {
+            printLine(row);
+        } else if (args.isEmpty()) {
+            printLine(numberAndName + result);
+        } else {
+            CexTextWrapper.wrap(numberAndName, args, CexLimits.WRAP_WIDTH).forEach(this::printLine);
+            printLine(" ".repeat(numberAndName.length()) + result);
         }
     }
 
     private void printFooter(Counterexample cex) {
         printField("diverge", "step " + cex.divergence().step());
-        List<Difference> differences = cex.divergence().differences();
-        int pathWidth = longest(differences, Difference::path);
-        int specWidth = longest(differences, Difference::spec);
-        List<String> table = differences.stream()
-                .map(d ->
-                        "  " + pad(d.path(), pathWidth) + "   spec " + pad(d.spec(), specWidth) + "   impl " + d.impl())
-                .toList();
-        if (table.stream().allMatch(row -> row.length() <= Texts.WRAP_WIDTH)) {
-            table.forEach(this::printLine);
-        } else {
-            differences.forEach(this::printOnSeparateLines);
-        }
+        printDifferences(cex.divergence().differences());
         Counterexample.End end = cex.end();
         if (end != null) {
             Harm harm = end.harm();
@@ -125,12 +147,29 @@ public final class CexPrinter {
         }
     }
 
+    /** Prints where the implementation differs from the specification: as a table, if all its rows fit the width. */
+    private void printDifferences(List<Difference> differences) {
+        int pathWidth = longest(differences, Difference::path);
+        int specWidth = longest(differences, Difference::spec);
+        List<String> table = new ArrayList<>();
+        for (Difference difference : differences) {
+            String path = pad(difference.path(), pathWidth);
+            String spec = pad(difference.spec(), specWidth);
+            table.add("  " + path + "   spec " + spec + "   impl " + difference.impl());
+        }
+        if (table.stream().allMatch(row -> row.length() <= CexLimits.WRAP_WIDTH)) {
+            table.forEach(this::printLine);
+        } else {
+            differences.forEach(this::printOnSeparateLines);
+        }
+    }
+
     /** Prints a wide difference with its path and two values on separate lines. */
-    private void printOnSeparateLines(Difference d) {
-        printLine("  " + d.path());
-        for (String side : List.of("spec " + d.spec(), "impl " + d.impl())) {
-            List<String> rows = Texts.wrap("", side, Texts.WRAP_WIDTH - Texts.FIELD_NAME_WIDTH);
-            printLine(Texts.COLUMN_INDENTATION + rows.get(0));
+    private void printOnSeparateLines(Difference difference) {
+        printLine("  " + difference.path());
+        for (String side : List.of("spec " + difference.spec(), "impl " + difference.impl())) {
+            List<String> rows = CexTextWrapper.wrap("", side, CexLimits.WRAP_WIDTH - CexLimits.FIELD_NAME_WIDTH);
+            printLine(CexLimits.COLUMN_INDENTATION + rows.get(0));
             rows.stream().skip(1).map(INDENTATION::concat).forEach(this::printLine);
         }
     }
@@ -140,7 +179,7 @@ public final class CexPrinter {
     }
 
     private void printField(String name, String value) {
-        Texts.wrap(pad(name, Texts.FIELD_NAME_WIDTH), value, Texts.WRAP_WIDTH).forEach(this::printLine);
+        CexTextWrapper.wrap(pad(name, CexLimits.FIELD_NAME_WIDTH), value, CexLimits.WRAP_WIDTH).forEach(this::printLine);
     }
 
     private void printLine(String text) {

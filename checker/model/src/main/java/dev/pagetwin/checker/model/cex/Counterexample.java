@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -10,11 +9,9 @@ import dev.pagetwin.checker.model.twin.harm.ImpactRun;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -123,46 +120,16 @@ public record Counterexample(
      *     step
      */
     public Counterexample {
-        // Texts has the format's rules. Texts.VALUE and Texts.DESCRIPTION are the maximum lengths of a field's value
-        // and of a line of the description. Texts.STEPS is the maximum number of steps.
-        requireValid("id", id, Texts.isName(id));
-        requireValid("title", title, Texts.isFreeText(title, Texts.MAX_VALUE_LENGTH));
-        requireValid("design", design, Texts.isDesignName(design));
-        // A file says "none" if it has no seeded bug, so no bug may have that name.
-        requireValid("bug", String.valueOf(bug), bug == null || (Texts.isName(bug) && !bug.equals("none")));
-        requireValid("preset", preset, Texts.isPresetName(preset));
-        requireValid("source", source, Texts.isFreeText(source, Texts.MAX_VALUE_LENGTH));
-        requireValid("why", why, why.isEmpty() || Texts.isFreeText(why, Texts.MAX_VALUE_LENGTH));
-        // Rewrap the overlong lines.
-        description = Texts.rewrapDescription(List.copyOf(description));
-        requireValid(
-                "description", "", !description.isEmpty() && !description.get(0).isBlank());
-        description.forEach(line -> requireValid("description", line, Texts.isDescriptionLine(line, Texts.MAX_DESCRIPTION_LENGTH)));
+        CounterexampleValidator.checkTextFields(id, title, design, bug, preset, source, why);
+
+        description = CexTextWrapper.rewrapDescription(List.copyOf(description));
+        CounterexampleValidator.checkDescription(description);
+
         steps = List.copyOf(steps);
-        requireValid("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= Texts.MAX_STEPS);
-        // reads() tests whether the steps could be parsed again after printing.
-        requireValid("steps", steps.toString(), StepReader.canBeReadBack(bounds, steps));
-        if (end != null) {
-            requireValid("harm", end.harm().words(), Texts.isFreeText(end.harm().words(), Texts.MAX_DESCRIPTION_LENGTH));
-            requireValid("steps", end.steps().toString(), StepReader.canBeReadBack(bounds, end.steps()));
-        }
-        // Sanitise and shorten the divergence's text, so that it fits the format.
-        divergence = Texts.sanitise(divergence);
-        requireValid("step", "step " + divergence.step(), divergence.step() == steps.size());
-        // The field "breaks" lists the names of the violated properties, such as NoLostTags.
-        String breaks = String.join(", ", divergence.broken());
-        requireValid("breaks", breaks, breaks.length() <= Texts.MAX_VALUE_LENGTH && areDistinctPropertyNames(divergence.broken()));
-    }
+        CounterexampleValidator.checkSteps(bounds, steps, end);
 
-    private static boolean areDistinctPropertyNames(List<String> names) {
-        return names.stream().allMatch(Texts::isPropertyName)
-                && names.stream().distinct().count() == names.size();
-    }
-
-    private static void requireValid(String field, String value, boolean isValid) {
-        if (!isValid) {
-            throw new IllegalArgumentException("a counterexample's " + field + " cannot be '" + value + "'");
-        }
+        divergence = DivergenceSanitiser.sanitise(divergence);
+        CounterexampleValidator.checkDivergence(divergence, steps.size());
     }
 
     /**
@@ -186,7 +153,7 @@ public record Counterexample(
         List<String> description = List.of("Found by search.");
         return new Counterexample(
                 id,
-                title(Texts.sanitise(divergence)),
+                CounterexampleNames.generateTitle(DivergenceSanitiser.sanitise(divergence)),
                 design,
                 /* bug= */ null,
                 preset,
@@ -205,14 +172,6 @@ public record Counterexample(
     public boolean isUntitled() {
         // A generated title is the divergence's summary, which starts with the kind of failure and " at step ".
         return title.startsWith(divergence.failure().verdict() + " at step ");
-    }
-
-    /** The generated title: the summary of the divergence, cut to the maximum length of a field. */
-    private static String title(Divergence divergence) {
-        String summary = divergence.summary();
-        return summary.length() <= Texts.MAX_VALUE_LENGTH
-                ? summary
-                : summary.substring(0, Texts.MAX_VALUE_LENGTH - 3).strip() + "...";
     }
 
     /** The steps of a run, with the specification's results. */
@@ -238,22 +197,10 @@ public record Counterexample(
     }
 
     /**
-     * A copy whose id consists of the design, the failing operation, and a digest of the machine and the steps, such as
-     * {@code mte-unuse-3af631fe}. Two different counterexamples thus never get the same file name.
+     * A copy with a generated id that differs for each machine and list of steps, such as {@code mte-unuse-3af631fe}.
      */
     public Counterexample withIdFromSteps() {
-        String digest = Digest.of(
-                design,
-                CexPrinter.formatBounds(bounds),
-                CexPrinter.formatProfile(bounds.profile()),
-                compare.name(),
-                ops().stream().map(OpText::of).collect(Collectors.joining("\n")));
-        Op failing = steps.get(steps.size() - 1).op();
-        // An id has at most Texts.NAME characters. The operation may take half of them, and the design gets what is
-        // left. kebab() converts a text to kebab case, and cuts it to a length.
-        String operation = Texts.toKebabCase(Ops.kindOf(failing).name(), Texts.MAX_NAME_LENGTH / 2);
-        String suffix = "-" + operation + "-" + digest.substring(0, 8);
-        return withIdAndTitle(Texts.toKebabCase(design, Texts.MAX_NAME_LENGTH - suffix.length()) + suffix, title);
+        return withIdAndTitle(CounterexampleNames.generateId(this), title);
     }
 
     /** All steps, including those after the divergence. */

@@ -13,16 +13,16 @@ import java.security.CodeSource;
 import java.util.regex.Pattern;
 
 /**
- * The entry point for reading and writing counterexample ({@code .cex}) files. {@link CexParser} describes their format.
- * Reading also accepts an email that quotes or attaches such a file. This class also locates the <em>committed</em>
- * counterexamples, which are the files in the project's {@code counterexamples} directory.
+ * The entry point for reading and writing counterexample ({@code .cex}) files. {@link CexParser} describes their
+ * format. Reading also accepts an email that quotes or attaches such a file. This class also locates the
+ * <em>committed</em> counterexamples, which are the files in the project's {@code counterexamples} directory.
  */
 public final class Counterexamples {
     /** The file name extension. */
     public static final String EXTENSION = ".cex";
 
     /** The size limit of a file. */
-    public static final int MAX_BYTES = Texts.MAX_FILE_BYTES;
+    public static final int MAX_BYTES = CexLimits.MAX_FILE_BYTES;
 
     /**
      * The first line of the other kind of counterexample, which lists system calls for a real kernel:
@@ -89,15 +89,15 @@ public final class Counterexamples {
         Counterexample cex = parseFileOrMail(file, bytes);
         // Printing pads the columns, so a file within the limit might be too long to save again. Refuse such a file. A
         // small file needs no trial print: it would fit even if each byte grew to a line of the maximum length.
-        boolean isSmallFile = bytes.length < Texts.MAX_FILE_BYTES / Texts.MAX_LINE_LENGTH;
+        boolean isSmallFile = bytes.length < CexLimits.MAX_FILE_BYTES / CexLimits.MAX_LINE_LENGTH;
         int canonicalBytes = isSmallFile ? 0 : toUtf8(cex).length;
-        if (canonicalBytes > Texts.MAX_FILE_BYTES) {
+        if (canonicalBytes > CexLimits.MAX_FILE_BYTES) {
             throw new CexException(
                     file,
                     /* line= */ 1,
                     /* column= */ 1,
                     canonicalBytes + " bytes in canonical form",
-                    "at most " + Texts.MAX_FILE_BYTES);
+                    "at most " + CexLimits.MAX_FILE_BYTES);
         }
         return cex;
     }
@@ -111,17 +111,17 @@ public final class Counterexamples {
         } catch (CexException e) {
             failure = e;
         }
-        // If nothing below parses either, one error must be reported. If the input starts like a plain file, which
-        // isBare() tests, that is the error above. For an email it is the error of the first counterexample in it.
+        // If nothing below parses either, one error must be reported. If the input starts like a plain file, that is
+        // the error above. For an email it is the error of the first counterexample in it.
         boolean isErrorChosen = lines.startsLikePlainFile();
         for (String text : MimeDecoder.decode(file, bytes)) {
             // Find a counterexample in this part of the email, and remove its quote marks. Null if there is none.
-            LineCursor found = Unquoter.findCounterexample(file, text);
-            if (found == null) {
+            LineCursor unquoted = Unquoter.findCounterexample(file, text);
+            if (unquoted == null) {
                 continue;
             }
             try {
-                return CexParser.parse(found);
+                return CexParser.parse(unquoted);
             } catch (CexException e) {
                 if (!isErrorChosen) {
                     failure = e;
@@ -172,7 +172,7 @@ public final class Counterexamples {
      */
     public static CexFile read(String name, InputStream in) throws IOException, CexException {
         // Read one byte past the limit to detect oversized input.
-        byte[] bytes = in.readNBytes(Texts.MAX_FILE_BYTES + 1);
+        byte[] bytes = in.readNBytes(CexLimits.MAX_FILE_BYTES + 1);
         return new CexFile(name, new String(bytes, StandardCharsets.UTF_8), parse(name, bytes));
     }
 
@@ -183,8 +183,8 @@ public final class Counterexamples {
      */
     public static void save(Path file, Counterexample cex) throws IOException {
         byte[] bytes = toUtf8(cex);
-        if (bytes.length > Texts.MAX_FILE_BYTES) {
-            throw new IOException(file + " would have " + bytes.length + " bytes; at most " + Texts.MAX_FILE_BYTES);
+        if (bytes.length > CexLimits.MAX_FILE_BYTES) {
+            throw new IOException(file + " would have " + bytes.length + " bytes; at most " + CexLimits.MAX_FILE_BYTES);
         }
         AtomicFile.write(file, bytes);
     }

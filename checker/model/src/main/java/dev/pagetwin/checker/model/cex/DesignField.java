@@ -20,10 +20,14 @@ public final class DesignField {
      * which comes with the checker, since the file would otherwise replay on the wrong design.
      */
     public static String of(Design design) {
-        String field =
-                Texts.toKebabCase(DesignParameters.withoutParameters(design.name()), Texts.MAX_NAME_LENGTH) + DesignParameters.parameterListOf(design.name());
-        boolean isTaken = Designs.named(field) != null || suiteClass(field) != null && !SuiteDesigns.contains(design);
-        return isTaken ? design.origin().resolveNameClash(field) : field;
+        String className = DesignParameters.withoutParameters(design.name());
+        String parameters = DesignParameters.parameterListOf(design.name());
+        String field = CexTextRules.toKebabCase(className, CexLimits.MAX_NAME_LENGTH) + parameters;
+        if (Designs.named(field) != null) {
+            return design.origin().resolveNameClash(field);
+        }
+        boolean clashesWithSuiteDesign = suiteClass(field) != null && !SuiteDesigns.contains(design);
+        return clashesWithSuiteDesign ? design.origin().resolveNameClash(field) : field;
     }
 
     /**
@@ -33,13 +37,19 @@ public final class DesignField {
      */
     public static @Nullable Design resolve(String field) {
         Design builtIn = Designs.named(field);
+        if (builtIn != null) {
+            return builtIn;
+        }
         Class<? extends DesignHooks> hooks = suiteClass(field);
-        return builtIn != null || hooks == null ? builtIn : SuiteDesigns.load(hooks, DesignParameters.parameterListOf(field));
+        return hooks == null ? null : SuiteDesigns.load(hooks, DesignParameters.parameterListOf(field));
     }
 
+    /** The sample design of pagetwin's own test suite that a field names, or null. */
     private static @Nullable Class<? extends DesignHooks> suiteClass(String field) {
+        String name = DesignParameters.withoutParameters(field);
         for (Class<? extends DesignHooks> hooks : SuiteDesigns.CLASSES) {
-            if (Texts.toKebabCase(hooks.getSimpleName(), Texts.MAX_NAME_LENGTH).equals(DesignParameters.withoutParameters(field))) {
+            String nameOfClass = CexTextRules.toKebabCase(hooks.getSimpleName(), CexLimits.MAX_NAME_LENGTH);
+            if (nameOfClass.equals(name)) {
                 return hooks;
             }
         }

@@ -25,7 +25,7 @@ final class DifferenceReader {
 
     private static Difference parseDifference(Line line) throws CexException {
         List<Word> columns = line.columns();
-        String path = parseColumn(columns.get(0), "a place", Texts.MAX_PATH_LENGTH);
+        String path = parseColumn(columns.get(0), "a place", CexLimits.MAX_PATH_LENGTH);
         String spec = parseLabelledValue(columns, 1, "spec", line);
         String impl = parseLabelledValue(columns, 2, "impl", line);
         if (columns.size() > 3) {
@@ -42,11 +42,11 @@ final class DifferenceReader {
         if (!word.text().startsWith(side + " ")) {
             throw word.unexpected("two spaces, " + side + " and a value");
         }
-        return parseColumn(word.suffixFrom(side.length() + 1), "a value", Texts.MAX_DIFFERENCE_VALUE_LENGTH);
+        return parseColumn(word.suffixFrom(side.length() + 1), "a value", CexLimits.MAX_DIFFERENCE_VALUE_LENGTH);
     }
 
     private static String parseColumn(Word word, String expected, int longest) throws CexException {
-        if (!Texts.isAscii(word.text())) {
+        if (!CexTextRules.isAscii(word.text())) {
             throw word.unexpected(expected + " in ASCII");
         }
         if (word.text().length() > longest) {

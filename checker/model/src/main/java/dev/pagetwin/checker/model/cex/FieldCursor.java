@@ -6,8 +6,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Reads the fields of a counterexample file for the {@link CexParser}. A field is a line that begins with its name, such
- * as {@code design mte}. The fields must come in the order of {@link #NAMES}, so each call reads the next field.
+ * Reads the fields of a counterexample file for the {@link CexParser}. A field is a line that begins with its name,
+ * such as {@code design mte}. The fields must come in the order of {@link #NAMES}, so each call reads the next field.
  */
 final class FieldCursor {
     static final List<String> NAMES = List.of(
@@ -29,15 +29,18 @@ final class FieldCursor {
         String expected = "field " + name;
         Line line = lines.next(expected);
         WordCursor words = line.words();
-        Word head = words.next();
-        boolean isIndented = !line.text().isEmpty() && head.offset() > 0;
+        Word firstWord = words.next();
+        boolean isIndented = !line.text().isEmpty() && firstWord.offset() > 0;
         if (isIndented) {
             throw line.error(0, "a space", expected);
         }
-        if (!head.is(name)) {
-            int foundIndex = NAMES.indexOf(head.text());
-            String found = (foundIndex < nextIndex ? "a second field " : "field ") + head.text();
-            throw foundIndex < 0 ? head.unexpected(expected) : head.unexpected(found, expected);
+        if (!firstWord.is(name)) {
+            int foundIndex = NAMES.indexOf(firstWord.text());
+            if (foundIndex < 0) {
+                throw firstWord.unexpected(expected);
+            }
+            boolean isRepeated = foundIndex < nextIndex;
+            throw firstWord.unexpected((isRepeated ? "a second field " : "field ") + firstWord.text(), expected);
         }
         nextIndex++;
         return words;
@@ -64,8 +67,8 @@ final class FieldCursor {
     String readDesignName() throws CexException {
         WordCursor words = next();
         Word word = words.next();
-        if (!Texts.isDesignName(word.text())) {
-            throw word.unexpected("the name of a design (a-z, 0-9, - and ., at most " + Texts.MAX_NAME_LENGTH + ")");
+        if (!CexTextRules.isDesignName(word.text())) {
+            throw word.unexpected("the name of a design (a-z, 0-9, - and ., at most " + CexLimits.MAX_NAME_LENGTH + ")");
         }
         words.requireEndOfLine();
         return word.text();
@@ -73,15 +76,15 @@ final class FieldCursor {
 
     /** Validates a token as a name. */
     static String parseName(Word word, String expected) throws CexException {
-        if (!Texts.isName(word.text())) {
-            throw word.unexpected(expected + " (a-z, 0-9 and -, at most " + Texts.MAX_NAME_LENGTH + ")");
+        if (!CexTextRules.isName(word.text())) {
+            throw word.unexpected(expected + " (a-z, 0-9 and -, at most " + CexLimits.MAX_NAME_LENGTH + ")");
         }
         return word.text();
     }
 
     static String parsePresetName(Word word) throws CexException {
-        if (!Texts.isPresetName(word.text())) {
-            throw word.unexpected("the name of a preset (a-z, 0-9, - and +, at most " + Texts.MAX_NAME_LENGTH + ")");
+        if (!CexTextRules.isPresetName(word.text())) {
+            throw word.unexpected("the name of a preset (a-z, 0-9, - and +, at most " + CexLimits.MAX_NAME_LENGTH + ")");
         }
         return word.text();
     }
@@ -92,14 +95,14 @@ final class FieldCursor {
         if (phrase.isEndOfLine()) {
             throw phrase.unexpected(expected);
         }
-        requireFitsOnLine(phrase, Texts.length(phrase.text()));
+        requireFitsOnLine(phrase, CexTextRules.length(phrase.text()));
         return phrase.text();
     }
 
     /** Rejects a value too long for a canonical line. */
     static void requireFitsOnLine(Word value, int length) throws CexException {
-        if (length > Texts.MAX_VALUE_LENGTH) {
-            throw value.unexpected(length + " characters", "at most " + Texts.MAX_VALUE_LENGTH);
+        if (length > CexLimits.MAX_VALUE_LENGTH) {
+            throw value.unexpected(length + " characters", "at most " + CexLimits.MAX_VALUE_LENGTH);
         }
     }
 

@@ -41,8 +41,8 @@ final class LineCursor {
     }
 
     static LineCursor of(String file, byte[] bytes) throws CexException {
-        if (bytes.length > Texts.MAX_FILE_BYTES) {
-            throw new CexException(file, 1, 1, bytes.length + " bytes", "at most " + Texts.MAX_FILE_BYTES);
+        if (bytes.length > CexLimits.MAX_FILE_BYTES) {
+            throw new CexException(file, 1, 1, bytes.length + " bytes", "at most " + CexLimits.MAX_FILE_BYTES);
         }
         ByteBuffer in = ByteBuffer.wrap(bytes);
         CharBuffer out = CharBuffer.allocate(bytes.length);
@@ -55,7 +55,7 @@ final class LineCursor {
         String invalidByte = isValidUtf8 ? "" : String.format(Locale.ROOT, "byte 0x%02x", bytes[in.position()]);
         List<Row> rows = new ArrayList<>();
         for (String text : out.flip().toString().split("\n", -1)) {
-            rows.add(new Row(text, rows.size() + 1, /* before= */ 0));
+            rows.add(new Row(text, rows.size() + 1, /* charactersCut= */ 0));
         }
         return new LineCursor(file, rows, invalidByte);
     }
@@ -63,30 +63,30 @@ final class LineCursor {
     /** Wraps lines extracted from an email. */
     static LineCursor of(String file, List<Row> found) {
         List<Row> rows = new ArrayList<>(found);
-        rows.add(new Row("", found.get(found.size() - 1).number() + 1, /* before= */ 0));
+        rows.add(new Row("", found.get(found.size() - 1).number() + 1, /* charactersCut= */ 0));
         return new LineCursor(file, rows, /* invalidByte= */ "");
     }
 
-    /** The next logical line. Lines indented by at least {@link Texts#COLUMN_INDENTATION} are continuations. */
+    /** The next logical line. Lines indented by at least {@link CexLimits#COLUMN_INDENTATION} are continuations. */
     Line next(String expected) throws CexException {
         StringBuilder text = new StringBuilder();
         List<Line.Piece> pieces = new ArrayList<>();
         do {
             Row row = takeRow(expected);
-            int from = pieces.isEmpty() ? 0 : Texts.indentation(row.text());
+            int from = pieces.isEmpty() ? 0 : CexTextWrapper.indentation(row.text());
             if (!pieces.isEmpty()) {
                 // A row with less indentation than a field's value starts a new column of a table. Columns are
                 // separated by several spaces. Any other row continues the text after a single space.
-                text.append(from < Texts.FIELD_NAME_WIDTH ? "   " : " ");
+                text.append(from < CexLimits.FIELD_NAME_WIDTH ? "   " : " ");
             }
             // A piece maps this part of the joined text back to its place in the file, for error messages.
             pieces.add(new Line.Piece(text.length(), row.number(), row.charactersCut() + from));
             text.append(row.text(), from, row.text().length());
-        } while (nextStartsWith(Texts.COLUMN_INDENTATION));
+        } while (nextStartsWith(CexLimits.COLUMN_INDENTATION));
         Line line = new Line(file, text.toString(), pieces);
-        if (Texts.length(line.text()) > Texts.MAX_LINE_LENGTH) {
-            int over = line.text().offsetByCodePoints(0, Texts.MAX_LINE_LENGTH);
-            throw line.error(over, "a line of " + Texts.length(line.text()) + " characters", "at most " + Texts.MAX_LINE_LENGTH);
+        if (CexTextRules.length(line.text()) > CexLimits.MAX_LINE_LENGTH) {
+            int over = line.text().offsetByCodePoints(0, CexLimits.MAX_LINE_LENGTH);
+            throw line.error(over, "a line of " + CexTextRules.length(line.text()) + " characters", "at most " + CexLimits.MAX_LINE_LENGTH);
         }
         return line;
     }
@@ -151,7 +151,7 @@ final class LineCursor {
         String text = line.text();
         for (int at = 0; at < text.length(); at = text.offsetByCodePoints(at, 1)) {
             int c = text.codePointAt(at);
-            if (!Texts.isVisible(c)) {
+            if (!CexTextRules.isVisible(c)) {
                 throw switch (c) {
                     case '\r' -> line.error(at, "a carriage return", "lines that end in a line feed alone");
                     case '\t' -> line.error(at, "a tab", "spaces");

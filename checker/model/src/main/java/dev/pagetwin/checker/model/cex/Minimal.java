@@ -51,26 +51,26 @@ public record Minimal(int steps, @Nullable Integer from, Claim claim) {
 
     /** Parses the output of {@link #text}; null if malformed. */
     static @Nullable Minimal parse(String text) {
-        Matcher m = FORM.matcher(text);
-        if (!m.matches()) {
+        Matcher parts = FORM.matcher(text);
+        if (!parts.matches()) {
             return null;
         }
-        String steps = m.group(1);
-        String from = m.group(2);
+        String steps = parts.group(1);
+        String from = parts.group(2);
         for (Claim claim : Claim.values()) {
-            if (claim.text.equals(m.group(3))) {
-                return checked(number(steps), from == null ? null : number(from), claim, text);
+            if (claim.text.equals(parts.group(3))) {
+                return ifPrintsAs(parseNumber(steps), from == null ? null : parseNumber(from), claim, text);
             }
         }
         return null;
     }
 
-    private static int number(@Nullable String digits) {
+    private static int parseNumber(@Nullable String digits) {
         return Integer.parseInt(String.valueOf(digits));
     }
 
     /** Builds the record if the numbers agree and it prints as exactly the given text. Otherwise returns null. */
-    private static @Nullable Minimal checked(int steps, @Nullable Integer from, Claim claim, String text) {
+    private static @Nullable Minimal ifPrintsAs(int steps, @Nullable Integer from, Claim claim, String text) {
         if (from != null && from < steps) {
             return null;
         }

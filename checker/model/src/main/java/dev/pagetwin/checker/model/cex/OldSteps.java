@@ -31,20 +31,23 @@ public final class OldSteps {
         return new Line(line.file(), old.replaceFirst("reclaim.writeback$1tagalloc=" + failing), line.pieces());
     }
 
-    /** Corrects the step of an {@link #inCurrentSyntax} line: the pages of the folio that have no tags make no allocation. */
+    /**
+     * Corrects the step of an {@link #inCurrentSyntax} line: the pages of the folio that have no tags make no
+     * allocation.
+     */
     static Op withoutUntaggedPages(Op updated, Bounds bounds, List<Op> earlier) {
-        Machine m = Machine.boot(bounds);
+        Machine machine = Machine.boot(bounds);
         for (Op op : earlier) {
-            m = op.apply(m).machine();
+            machine = op.apply(machine).machine();
         }
-        if (!(updated instanceof Reclaim.Writeback write) || m.free(write.page())) {
+        if (!(updated instanceof Reclaim.Writeback write) || machine.free(write.page())) {
             return updated;
         }
         int untagged = 0;
-        for (Pfn page : m.pagesOf(write.page())) {
+        for (Pfn page : machine.pagesOf(write.page())) {
             boolean isEarlier =
-                    page.index() - m.head(page).index() < write.tagalloc().nth() - 1;
-            if (isEarlier && !m.page(page).tagged()) {
+                    page.index() - machine.head(page).index() < write.tagalloc().nth() - 1;
+            if (isEarlier && !machine.page(page).tagged()) {
                 untagged++;
             }
         }

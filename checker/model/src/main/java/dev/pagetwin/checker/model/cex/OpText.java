@@ -14,7 +14,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Formats operations as in counterexample files. */
+/**
+ * Formats an operation, which is one kernel step with its arguments, for counterexample files and reports. {@link #of}
+ * gives the form of a file, {@link #brief} a shorter form, and {@link #phrase} a description in words.
+ */
 public final class OpText {
     private OpText() {}
 
@@ -48,9 +51,8 @@ public final class OpText {
     /** The wanted arguments as {@code name=value}. One that has its implied (default) value is left out. */
     private static String args(Op op, Predicate<OpKind.Arg> wanted) {
         if (op instanceof Raced raced) {
-            return (args(raced.alone(), wanted) + " " + Raced.ARGUMENT + "="
-                            + raced.race().text())
-                    .strip();
+            String raceArgument = Raced.ARGUMENT + "=" + raced.race().text();
+            return (args(raced.alone(), wanted) + " " + raceArgument).strip();
         }
         return Ops.kindOf(op).args().stream()
                 .filter(arg -> arg.implied() == null || !Objects.equals(arg.implied(), arg.of(op)))
@@ -73,8 +75,8 @@ public final class OpText {
 
     /** Formats an argument: tags and data as a hexadecimal digit, others with {@link ValueText}. */
     public static String value(OpKind.Arg arg, @Nullable Object value) {
-        boolean digit = arg.name().equals("tag") || arg.name().equals("data");
-        return digit && value instanceof Integer n ? Integer.toHexString(n) : ValueText.text(value);
+        boolean isHexDigit = arg.name().equals("tag") || arg.name().equals("data");
+        return isHexDigit && value instanceof Integer n ? Integer.toHexString(n) : ValueText.text(value);
     }
 
     /** What the operation does, such as "swapoff swaps in v0 of A". */
@@ -86,12 +88,13 @@ public final class OpText {
         }
         PteRace access = Raced.accessDuring(op);
         if (access != null) {
-            text += switch (access.access()) {
-                        case LOAD -> " while a load marks ";
-                        case STORE -> " while a store marks ";
-                        case GUP -> " while GUP-fast reads ";
-                    }
-                    + access.va();
+            String racingAccess =
+                    switch (access.access()) {
+                        case LOAD -> "a load marks";
+                        case STORE -> "a store marks";
+                        case GUP -> "GUP-fast reads";
+                    };
+            text += " while " + racingAccess + " " + access.va();
         }
         return Raced.hasLockRace(op) ? text + " while another CPU holds a lock of the design" : text;
     }

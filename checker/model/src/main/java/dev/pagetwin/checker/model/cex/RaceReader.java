@@ -47,15 +47,13 @@ public final class RaceReader {
         if (mm >= bounds.mms() || va >= bounds.vas()) {
             throw word.unexpected("a PTE up to " + MmId.of(bounds.mms() - 1) + ":" + Va.of(bounds.vas() - 1));
         }
-        return new PteRace(
-                RacingAccess.valueOf(group(parts, 1).toUpperCase(Locale.ROOT)),
-                MmId.of(mm),
-                Va.of(va),
-                group(parts, 4).equals("write"),
-                Integer.parseInt(group(parts, 5)));
+        RacingAccess access = RacingAccess.valueOf(group(parts, 1).toUpperCase(Locale.ROOT));
+        boolean isBeforeWrite = group(parts, 4).equals("write");
+        int accessNumber = Integer.parseInt(group(parts, 5));
+        return new PteRace(access, MmId.of(mm), Va.of(va), isBeforeWrite, accessNumber);
     }
 
-    /** No group of the format is optional. */
+    /** Returns the text of a group, which is never null since the patterns have no optional group. */
     private static String group(Matcher parts, int number) {
         return String.valueOf(parts.group(number));
     }

@@ -54,7 +54,6 @@ public final class Replay {
      */
     public List<String> findings(CexFile file, Design buggy, Design reference) {
         Divergence recorded = file.counterexample().divergence();
-        // A FailureIdentity recognises a failure. broken() lists the names of the violated properties.
         FailureIdentity sameFailure = FailureIdentity.of(recorded).withViolatedProperties(recorded.broken());
         return findings(file, buggy, reference, sameFailure);
     }
@@ -71,7 +70,7 @@ public final class Replay {
         checkReference(cex, reference, findings);
         checkMinimality(cex, buggy, failure, findings);
         return findings.stream()
-                .map(finding -> Texts.printable(file.name() + ": " + finding))
+                .map(finding -> CexTextRules.printable(file.name() + ": " + finding))
                 .toList();
     }
 
@@ -90,7 +89,7 @@ public final class Replay {
             return false;
         }
         // The file's text was sanitised and shortened. Do the same here, so that the two can be compared.
-        Divergence found = Texts.sanitise(raw);
+        Divergence found = DivergenceSanitiser.sanitise(raw);
         Divergence recorded = cex.divergence();
         return found.failure() == recorded.failure()
                 && found.step() == recorded.step()
@@ -146,8 +145,7 @@ public final class Replay {
                     + cex.divergence().summary());
             return;
         }
-        // Sanitise and shorten the text, as was done for the file.
-        Divergence found = Texts.sanitise(raw);
+        Divergence found = DivergenceSanitiser.sanitise(raw);
         Divergence expected = cex.divergence();
         reportIfDifferent(
                 prefix + "verdict",
@@ -198,7 +196,7 @@ public final class Replay {
         Divergence divergence = run.divergence();
         if (divergence != null) {
             findings.add("on " + reference.name() + ", which should agree, it "
-                    + Texts.sanitise(divergence).summary());
+                    + DivergenceSanitiser.sanitise(divergence).summary());
         }
     }
 

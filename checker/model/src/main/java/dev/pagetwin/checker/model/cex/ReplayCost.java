@@ -43,19 +43,21 @@ public final class ReplayCost {
     private ReplayCost() {}
 
     /** The number of state elements: PTEs, pages, swap slots, their tags and shmem pages. */
-    static long stateElements(Bounds b) {
-        long ptes = (long) b.mms() * b.vas();
+    static long stateElements(Bounds bounds) {
+        long ptes = (long) bounds.mms() * bounds.vas();
         // Each page and slot counts once for itself, and once for each of its tags.
-        long pagesAndSlots = (long) (b.pages() + b.slots()) * (b.granules() + 1);
-        return ptes + pagesAndSlots + b.offsets();
+        long pagesAndSlots = (long) (bounds.pages() + bounds.slots()) * (bounds.granules() + 1);
+        return ptes + pagesAndSlots + bounds.offsets();
     }
 
     /** The cost of one step and its comparison. */
-    static long costOfStep(Bounds b) {
-        long pages = b.pages() + b.slots() + b.offsets();
+    static long costOfStep(Bounds bounds) {
+        int ptes = bounds.mms() * bounds.vas();
+        long pages = bounds.pages() + bounds.slots() + bounds.offsets();
         // A slot has tags only while a swap entry refers to it.
-        long pagesWithTags = b.pages() + b.offsets() + Math.min(b.slots(), b.mms() * b.vas() + b.offsets());
-        return COST_PER_STEP + COST_PER_PTE * b.mms() * b.vas() + pages * COST_PER_PAGE + pagesWithTags * b.granules();
+        int slotsWithTags = Math.min(bounds.slots(), ptes + bounds.offsets());
+        long pagesWithTags = bounds.pages() + bounds.offsets() + slotsWithTags;
+        return COST_PER_STEP + COST_PER_PTE * ptes + pages * COST_PER_PAGE + pagesWithTags * bounds.granules();
     }
 
     /** The cost of a {@link Replay}, in tag comparisons: two full runs, plus one per removed step. */
@@ -70,8 +72,8 @@ public final class ReplayCost {
     }
 
     /** The cost of one state in a report, which has a row for each PTE, page and slot. */
-    private static long reportRowsPerState(Bounds b) {
-        return (long) b.mms() * b.vas() + b.pages() + b.slots() + stateElements(b) / TAGS_PER_ROW;
+    private static long reportRowsPerState(Bounds bounds) {
+        return (long) bounds.mms() * bounds.vas() + bounds.pages() + bounds.slots() + stateElements(bounds) / TAGS_PER_ROW;
     }
 
     /** The number of final steps whose states a report shows. */

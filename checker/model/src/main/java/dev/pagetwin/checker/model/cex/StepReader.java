@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>{@link LineCursor} and {@link WordCursor} are cursors, whose {@code next()} takes the next line or word.
  * {@code word.unexpected(expected)} makes an error at that word, which says what was found and what was expected.
- * {@link CexPrinter#SECTION_SEPARATOR} is the separator line {@code ---}, which ends the section.
+ * The separator line {@code ---} ends the section.
  */
 public final class StepReader {
     private static final List<String> OPERATION_NAMES =
@@ -92,14 +92,14 @@ public final class StepReader {
             // The text starts after "# ", or after a bare "#".
             int textStart = line.text().startsWith("# ") ? 2 : 1;
             // Treat the rest of the line as one word, so that an error can point at it.
-            Word text = new Word(line, /* at= */ 0, line.text()).suffixFrom(textStart);
+            Word text = new Word(line, /* offset= */ 0, line.text()).suffixFrom(textStart);
             if (description.isEmpty() && text.text().isBlank()) {
                 throw text.unexpected("a description");
             }
-            if (Texts.length(text.text()) > Texts.MAX_DESCRIPTION_LENGTH) {
+            if (CexTextRules.length(text.text()) > CexLimits.MAX_DESCRIPTION_LENGTH) {
                 throw text.unexpected(
-                        "a description of " + Texts.length(text.text()) + " characters",
-                        "at most " + Texts.MAX_DESCRIPTION_LENGTH);
+                        "a description of " + CexTextRules.length(text.text()) + " characters",
+                        "at most " + CexLimits.MAX_DESCRIPTION_LENGTH);
             }
             description.add(text.text());
         } while (lines.nextStartsWith("#"));
@@ -114,8 +114,7 @@ public final class StepReader {
             if (line.text().equals(CexPrinter.SECTION_SEPARATOR) && !steps.isEmpty()) {
                 return steps;
             }
-            // An older version of pagetwin may have written the step in another form. updated() rewrites such a line,
-            // and leaves a current line as it is.
+            // An older version of pagetwin may have written the step in another form.
             Line updated = OldSteps.inCurrentSyntax(line);
             Step step = parseStep(updated, steps.size() + 1);
             boolean wasInOldForm = !updated.equals(line);
@@ -140,8 +139,8 @@ public final class StepReader {
         if (!number.is(String.valueOf(expected))) {
             throw number.unexpected("step " + expected + orSeparator);
         }
-        if (expected > Texts.MAX_STEPS) {
-            throw number.unexpected("at most " + Texts.MAX_STEPS + " steps");
+        if (expected > CexLimits.MAX_STEPS) {
+            throw number.unexpected("at most " + CexLimits.MAX_STEPS + " steps");
         }
         Op op = readOp(words);
         Word equals = words.next();
@@ -160,8 +159,10 @@ public final class StepReader {
         OpKind kind = Ops.named(name.text());
         if (kind == null) {
             String suggestion = name.isEndOfLine() ? null : Suggestion.closestName(name.text(), OPERATION_NAMES);
-            throw name.unexpected("an operation"
-                    + (suggestion == null ? ", such as " + OPERATION_NAMES.get(0) : ": " + suggestion + "?"));
+            if (suggestion == null) {
+                throw name.unexpected("an operation, such as " + OPERATION_NAMES.get(0));
+            }
+            throw name.unexpected("an operation: " + suggestion + "?");
         }
         return kind;
     }
@@ -173,9 +174,13 @@ public final class StepReader {
         List<@Nullable Object> values = new ArrayList<>();
         for (OpKind.Arg arg : kind.args()) {
             // An argument that has an implied (default) value may be left out.
-            boolean given = arg.implied() == null || words.nextHasKey(arg.name());
-            // words.value() takes the next word, checks that it has this argument's key, and returns the value.
-            values.add(given ? legalValuesOf(arg).read(words.nextValue(keys, values.size())) : arg.implied());
+            boolean isGiven = arg.implied() == null || words.nextHasKey(arg.name());
+            if (isGiven) {
+                int keyIndex = values.size();
+                values.add(legalValuesOf(arg).read(words.nextValue(keys, keyIndex)));
+            } else {
+                values.add(arg.implied());
+            }
         }
         Op op = kind.make(values);
         // An optional last argument describes another access that races with this step.

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Bounds;
+import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -37,33 +38,30 @@ public record TargetReplay(
             run = LiveRun.boot(bounds, design, effectiveCompare)
                     .preparedForReplay(cex.allSteps().size());
         } catch (NotApplicable reason) {
-            return new TargetReplay(null, reason.getMessage(), null);
+            return withoutFailure(reason.getMessage());
         }
         cex.allOps().forEach(run::take);
         Cleanup.end(run);
         if (!run.hasFailed()) {
             design.runEnded(/* passed= */ true);
-            return new TargetReplay(null, skipReasonOfPassingRun(cex, run), null);
+            return withoutFailure(skipReasonOfPassingRun(cex, run));
         }
         Run failed = run.replayFailure(design);
         design.runEnded(/* passed= */ false);
         ReferenceBug.throwIfReferenceFailsToo(bounds, design, failed.ops());
         if (design.failsWithoutPatch(bounds, effectiveCompare, failed)) {
-            return new TargetReplay(null, "the steps fail without the patch too", null);
+            return withoutFailure("the steps fail without the patch too");
         }
-        Minimal unshrunk = new Minimal(failed.ops().size(), null, Minimal.Claim.UNFINISHED);
-        return new TargetReplay(
-                failed.failure(),
-                null,
-                Counterexample.ofFailingRun(
-                        cex.id(),
-                        cex.design(),
-                        cex.preset(),
-                        bounds,
-                        effectiveCompare,
-                        failed,
-                        unshrunk,
-                        cex.source()));
+        Minimal unshrunk = new Minimal(failed.ops().size(), /* from= */ null, Minimal.Claim.UNFINISHED);
+        Divergence divergence = failed.failure();
+        Counterexample failure = Counterexample.ofFailingRun(
+                cex.id(), cex.design(), cex.preset(), bounds, effectiveCompare, failed, unshrunk, cex.source());
+        return new TargetReplay(divergence, /* skipReason= */ null, failure);
+    }
+
+    /** A skipped test, or a passed test if the reason is null. */
+    private static TargetReplay withoutFailure(@Nullable String skipReason) {
+        return new TargetReplay(/* divergence= */ null, skipReason, /* failure= */ null);
     }
 
     /**
@@ -71,12 +69,13 @@ public record TargetReplay(
      * results. If they had others, for example because one was rejected, it never reached the recorded situation.
      */
     private static @Nullable String skipReasonOfPassingRun(Counterexample cex, LiveRun run) {
-        if (Counterexample.stepsOf(run.recorded()).subList(0, cex.steps().size()).equals(cex.steps())) {
+        List<Counterexample.Step> stepsTaken = Counterexample.stepsOf(run.recorded());
+        if (stepsTaken.subList(0, cex.steps().size()).equals(cex.steps())) {
             return null;
         }
         Bounds bounds = run.machine().bounds();
-        if (Counterexample.stepsOf(Run.of(bounds, Designs.reference(), Compare.STATE, cex.ops()))
-                .equals(cex.steps())) {
+        Run onReference = Run.of(bounds, Designs.reference(), Compare.STATE, cex.ops());
+        if (Counterexample.stepsOf(onReference).equals(cex.steps())) {
             return "the design's choices give the steps other results";
         }
         return bounds.equals(cex.bounds())

@@ -18,11 +18,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 final class Unquoter {
-
     /** Matches the first line; group 1 is the quote prefix of all lines. */
     private static final Pattern FIRST_LINE = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex ([0-9]+)(\\s.*)?");
 
-    private static final String INDENTATION = " ".repeat(Texts.FIELD_NAME_WIDTH);
+    private static final String INDENTATION = " ".repeat(CexLimits.FIELD_NAME_WIDTH);
 
     // The sections of a file. Each is numbered by how many "---" lines precede it.
     private static final int STEPS_SECTION = 1;
@@ -77,11 +76,14 @@ final class Unquoter {
         }
         String rest = text.stripLeading();
         String prefix = startsLogicalLine(text) ? "" : continuationPrefix(rest);
-        // A row's last number converts its columns to columns of the email, for error messages.
-        rows.add(
-                prefix.isEmpty()
-                        ? new LineCursor.Row(text, number, from)
-                        : new LineCursor.Row(prefix + rest, number, from + text.length() - rest.length() - prefix.length()));
+        if (prefix.isEmpty()) {
+            rows.add(new LineCursor.Row(text, number, /* charactersCut= */ from));
+        } else {
+            // The prefix replaces the indentation. Count both, so that an error names the right column of the email.
+            int indentation = text.length() - rest.length();
+            int charactersCut = from + indentation - prefix.length();
+            rows.add(new LineCursor.Row(prefix + rest, number, charactersCut));
+        }
         if (text.equals(CexPrinter.SECTION_SEPARATOR)) {
             section++;
         }
@@ -95,7 +97,7 @@ final class Unquoter {
             return "# ";
         }
         boolean startsColumnOfDifference = section == FOOTER_SECTION && rest.matches("(spec|impl) .*");
-        return startsColumnOfDifference ? Texts.COLUMN_INDENTATION : INDENTATION;
+        return startsColumnOfDifference ? CexLimits.COLUMN_INDENTATION : INDENTATION;
     }
 
     /**
@@ -103,7 +105,7 @@ final class Unquoter {
      * a step or field, this also advances to the next step or field.
      */
     private boolean startsLogicalLine(String text) {
-        boolean isIndented = text.startsWith(section == FOOTER_SECTION ? "  " : Texts.COLUMN_INDENTATION);
+        boolean isIndented = text.startsWith(section == FOOTER_SECTION ? "  " : CexLimits.COLUMN_INDENTATION);
         if (rows.isEmpty() || isIndented || text.equals(CexPrinter.SECTION_SEPARATOR)) {
             return true;
         }

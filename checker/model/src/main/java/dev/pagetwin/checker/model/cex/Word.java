@@ -19,9 +19,9 @@ public record Word(Line line, int offset, String text) {
         return text.equals(other);
     }
 
-    /** The suffix from this offset. */
-    Word suffixFrom(int offset) {
-        return new Word(line, offset + offset, text.substring(offset));
+    /** The rest of the token from this index in its text. */
+    Word suffixFrom(int start) {
+        return new Word(line, offset + start, text.substring(start));
     }
 
     /** A parse error at this token. */
@@ -44,8 +44,11 @@ public record Word(Line line, int offset, String text) {
         if (text.isEmpty()) {
             return line.text().isEmpty() ? "an empty line" : "the end of the line";
         }
-        boolean fits = Texts.length(text) <= MAX_QUOTED_LENGTH;
-        return "'" + (fits ? text : text.substring(0, text.offsetByCodePoints(0, MAX_QUOTED_LENGTH)) + "...") + "'";
+        boolean fits = CexTextRules.length(text) <= MAX_QUOTED_LENGTH;
+        if (fits) {
+            return "'" + text + "'";
+        }
+        return "'" + text.substring(0, text.offsetByCodePoints(0, MAX_QUOTED_LENGTH)) + "...'";
     }
 
     /** Adds this {@code key=value} to the values. The key must be one of the keys, and must not repeat. */

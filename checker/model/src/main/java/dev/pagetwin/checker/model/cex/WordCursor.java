@@ -2,7 +2,10 @@ package dev.pagetwin.checker.model.cex;
 
 import java.util.List;
 
-/** Reads a line word by word. */
+/**
+ * Reads a {@link Line} of a counterexample or step file from left to right, one {@link Word} at a time. Words are
+ * separated by spaces, and many have the form {@code key=value}.
+ */
 public final class WordCursor {
     private final Line line;
     private int position;
@@ -63,8 +66,8 @@ public final class WordCursor {
         int equals = word.text().indexOf('=');
         String name = equals < 0 ? "" : word.text().substring(0, equals);
         if (!name.equals(key)) {
-            boolean again = keys.subList(0, index).contains(name);
-            throw again ? word.unexpected("a second " + name + "=", key + "=") : word.unexpected(key + "=");
+            boolean isRepeated = keys.subList(0, index).contains(name);
+            throw isRepeated ? word.unexpected("a second " + name + "=", key + "=") : word.unexpected(key + "=");
         }
         return word.suffixFrom(equals + 1);
     }

@@ -48,8 +48,8 @@ public final class ClassFiles {
     }
 
     /**
-     * A digest of the class files in the directories, and of the contents of the jars. What our jar has only for the
-     * browsable specification is left out, since that includes the table which a search writes.
+     * A digest of the class files in the directories, and of the contents of the jars. The directory
+     * {@code spec-site} of a jar is left out, since it includes a table that a search writes.
      *
      * @throws BadInput if an entry cannot be read
      */

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.ServiceLoader;
 
 /**
- * Makes designs from Java classes. This module needs that for its {@link SuiteDesigns}, and on the workers of a
- * cluster. The module {@code design} does the work. It lies above this one, and so is found as a service.
+ * Loads designs from Java classes, for {@link SuiteDesigns} and for the workers of a cluster. The module {@code design}
+ * implements this interface. That module depends on this one, so the implementation is found with a
+ * {@link ServiceLoader}.
  */
 public interface DesignClasses {
     /**

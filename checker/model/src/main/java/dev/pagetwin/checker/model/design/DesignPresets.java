@@ -51,13 +51,13 @@ public final class DesignPresets {
      * @throws BadInput if none does
      */
     public static List<Preset> supportedBy(List<Preset> presets, Design design) {
-        List<Preset> applying =
+        List<Preset> supported =
                 presets.stream().filter(preset -> appliesTo(preset, design)).toList();
-        if (applying.isEmpty()) {
+        if (supported.isEmpty()) {
             throw new BadInput("design " + design.name() + ": no preset applies; "
                     + String.join("; ", skipLines(presets, design)));
         }
-        return applying;
+        return supported;
     }
 
     /**
@@ -74,10 +74,10 @@ public final class DesignPresets {
         // CPU models differ only for contpte. A preset "runs on any CPU" if it has contpte and has not chosen a model.
         // onEachCpu() repeats that preset for each model.
         if (design.cpus().size() > 1 && presets.stream().anyMatch(Preset::runsOnAnyCpu)) {
-            notes.add("contpte runs with and without hardware dirty management, "
-                    + (design.cpus().equals(Cpu.ALL)
-                            ? "at each level of break-before-make"
-                            : "at break-before-make level 0, the strictest; the design never asks for the level"));
+            String levels = design.cpus().equals(Cpu.ALL)
+                    ? "at each level of break-before-make"
+                    : "at break-before-make level 0, the strictest; the design never asks for the level";
+            notes.add("contpte runs with and without hardware dirty management, " + levels);
         }
         if (adaptedPresets > 0) {
             notes.add(Phrases.count(adaptedPresets, "small model")
@@ -127,9 +127,9 @@ public final class DesignPresets {
      * </ol>
      */
     public static List<Preset> forRandomRuns(Preset preset, Design design) {
-        Preset fitting = withProfileOfDesign(preset, design);
+        Preset adapted = withProfileOfDesign(preset, design);
         if (design == Designs.reference() || !preset.isTiny() || preset.bounds().tags() == 1) {
-            return List.of(fitting);
+            return List.of(adapted);
         }
         // A "path" is a named group of operations that a preset enables. Pages of the real size also get the two groups
         // that store many tags at once.
@@ -138,12 +138,12 @@ public final class DesignPresets {
         Preset realPages = new Preset(
                 preset.name(),
                 preset.theme(),
-                withAllTags(fitting, GRANULES_4K, /* minData= */ 2).bounds(),
+                withAllTags(adapted, GRANULES_4K, /* minData= */ 2).bounds(),
                 paths,
                 preset.frozen());
-        Preset severalGranules = withAllTags(fitting, GRANULES, /* minData= */ 2);
-        Preset uniformPages = withAllTags(fitting, /* minGranules= */ 1, /* minData= */ 2);
-        return List.of(severalGranules, fitting, uniformPages, realPages);
+        Preset severalGranules = withAllTags(adapted, GRANULES, /* minData= */ 2);
+        Preset uniformPages = withAllTags(adapted, /* minGranules= */ 1, /* minData= */ 2);
+        return List.of(severalGranules, adapted, uniformPages, realPages);
     }
 
     /** Returns each preset and, if the CPU model matters in it, a copy for each of the design's other CPU models. */
@@ -182,12 +182,10 @@ public final class DesignPresets {
      * tag, and still has no more states than the preset.
      */
     public static Preset forExhaustiveSearch(Preset preset, Design design) {
-        Preset fitting = withProfileOfDesign(preset, design);
-        // The reference needs no variant. The variant exists only for a preset with two tag values and one granule.
-        if (design == Designs.reference()
-                || preset.bounds().tags() != 2
-                || preset.bounds().granules() != 1) {
-            return fitting;
+        Preset adapted = withProfileOfDesign(preset, design);
+        boolean hasOneTagBitPerPage = preset.bounds().tags() == 2 && preset.bounds().granules() == 1;
+        if (design == Designs.reference() || !hasOneTagBitPerPage) {
+            return adapted;
         }
         // A "frozen" argument value is a value that no step may use. Freeze the tags 1 to 14, and all granules but the
         // last.
@@ -203,7 +201,7 @@ public final class DesignPresets {
         return new Preset(
                 preset.name(),
                 preset.theme(),
-                withAllTags(fitting, GRANULES, /* minData= */ 1).bounds(),
+                withAllTags(adapted, GRANULES, /* minData= */ 1).bounds(),
                 preset.paths(),
                 frozen);
     }

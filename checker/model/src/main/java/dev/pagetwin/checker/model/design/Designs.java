@@ -5,7 +5,10 @@ import dev.pagetwin.checker.model.twin.Design;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The registry of built-in designs. */
+/**
+ * The registry of built-in designs, which users select by name. A <em>design</em> is a scheme for managing memory tags
+ * or contpte, which pagetwin checks against the specification. The <em>reference</em> is arm64 MTE as in Linux.
+ */
 public final class Designs {
     private record Entry(Design design, String description) {}
 

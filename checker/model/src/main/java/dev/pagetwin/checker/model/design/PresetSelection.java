@@ -20,10 +20,10 @@ public final class PresetSelection {
     /**
      * The preset with this name.
      *
-     * @param where the option or parameter, for the error message
+     * @param optionName the option or parameter, for the error message
      * @throws BadInput if there is none
      */
-    public static Preset presetNamed(String where, String name) {
+    public static Preset presetNamed(String optionName, String name) {
         Preset preset = Presets.named(name);
         if (preset != null) {
             return preset;
@@ -32,13 +32,13 @@ public final class PresetSelection {
         boolean namesWidenedPreset = Widening.in(name) != null;
         boolean isFeatureList = name.contains("+") && !name.contains("@") && !namesWidenedPreset;
         if (isFeatureList) {
-            return ofFeatures(where, name);
+            return ofFeatures(optionName, name);
         }
         if (namesWidenedPreset) {
-            throw new BadInput(where + ": found '" + name + "', expected the twin of a preset that swaps to one slot "
+            throw new BadInput(optionName + ": found '" + name + "', expected the twin of a preset that swaps to one slot "
                     + "or forks once; see pagetwin list presets");
         }
-        throw BadInput.unknown(where, name, "a preset", Presets.names(), "list presets");
+        throw BadInput.unknown(optionName, name, "a preset", Presets.names(), "list presets");
     }
 
     /**
@@ -46,11 +46,11 @@ public final class PresetSelection {
      *
      * @throws BadInput if a name is unknown
      */
-    public static List<Preset> expandNames(String where, List<String> names) {
+    public static List<Preset> expandNames(String optionName, List<String> names) {
         List<Preset> presets = new ArrayList<>();
         for (String name : names) {
             List<Preset> family = Presets.family(name);
-            presets.addAll(family.isEmpty() ? List.of(presetNamed(where, name)) : family);
+            presets.addAll(family.isEmpty() ? List.of(presetNamed(optionName, name)) : family);
         }
         return names.isEmpty()
                 ? Presets.forRandomTests()
@@ -62,17 +62,17 @@ public final class PresetSelection {
      *
      * @throws BadInput if one is unknown, or two are incompatible
      */
-    public static Preset ofFeatures(String where, String list) {
+    public static Preset ofFeatures(String optionName, String list) {
         List<String> features =
                 Stream.of(list.split("[,+]", -1)).map(String::strip).toList();
         for (String feature : features) {
             if (!Features.NAMES.contains(feature)) {
-                throw BadInput.unknown(where, feature, "a feature", Features.NAMES, "list features");
+                throw BadInput.unknown(optionName, feature, "a feature", Features.NAMES, "list features");
             }
         }
         String conflict = Features.conflict(features);
         if (conflict != null) {
-            throw new BadInput(where + ": the features '" + list + "' do not go together; " + conflict);
+            throw new BadInput(optionName + ": the features '" + list + "' do not go together; " + conflict);
         }
         return Features.preset(features);
     }

@@ -8,8 +8,8 @@ import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
 /**
- * Ends the check of a design with a failure that the reference implementation has too. Every design runs on its core mm
- * code.
+ * Thrown if the steps on which a design fails also fail on pagetwin's reference implementation. Every design runs on
+ * the reference's core mm code, so the design is not to blame. The exception ends the check of the design.
  */
 public final class ReferenceBug extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -27,7 +27,7 @@ public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile,
     /** Keeps saved tags in a dedicated slab cache. */
     public static final Design SLAB = new StoreDesign(
             "mte-slab",
-            /* atUnmap= */ true,
+            /* canSaveAtUnmap= */ true,
             profile -> switch (profile.save()) {
                 case WRITEBACK -> new MteSlab();
                 case UNMAP -> new MteSaveAtUnmap(profile.scrub(), SlabTagStore::new);
@@ -36,7 +36,7 @@ public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile,
     /** Compresses saved tags. */
     public static final Design COMPRESSED = new StoreDesign(
             "mte-compressed",
-            /* atUnmap= */ true,
+            /* canSaveAtUnmap= */ true,
             profile -> switch (profile.save()) {
                 case WRITEBACK -> new MteCompressed();
                 case UNMAP -> new MteSaveAtUnmap(profile.scrub(), CompressedTagStore::new);
@@ -44,14 +44,14 @@ public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile,
 
     /** Keeps one page's saved tags in memory and spills the rest to a file. */
     public static final Design SPILLED =
-            new StoreDesign("mte-spilled", /* atUnmap= */ false, profile -> new MteSpilled());
+            new StoreDesign("mte-spilled", /* canSaveAtUnmap= */ false, profile -> new MteSpilled());
 
     /** Writes tags to swap with the data. */
     public static final Design WITH_DATA =
-            new StoreDesign("mte-with-data", /* atUnmap= */ false, profile -> new MteWithData());
+            new StoreDesign("mte-with-data", /* canSaveAtUnmap= */ false, profile -> new MteWithData());
 
     /** Keeps a page with one tag throughout without an allocation. */
-    public static final Design INLINE = new StoreDesign("mte-inline", /* atUnmap= */ false, profile -> new MteInline());
+    public static final Design INLINE = new StoreDesign("mte-inline", /* canSaveAtUnmap= */ false, profile -> new MteInline());
 
     @Override
     public Profile profile(Profile profile) {

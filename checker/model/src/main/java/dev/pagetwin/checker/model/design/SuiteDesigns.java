@@ -13,8 +13,9 @@ import dev.pagetwin.impl.arch.mte.MteSpilled;
 import java.util.List;
 
 /**
- * Our own classes that the implementation's suite loads as it would a user's. They are correct, so a failure of one is
- * a bug of the implementation, and its file replays without {@code --design}.
+ * The sample designs that pagetwin's own test suite loads in the same way as a user's class. These designs are correct,
+ * so a failure on one of them is a bug of pagetwin's implementation. The counterexample of such a failure replays
+ * without {@code --design}.
  */
 public final class SuiteDesigns {
     /** All of these classes. */

@@ -3,12 +3,12 @@ package dev.pagetwin.checker.model.explain;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.CexTextRules;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexample.End;
 import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.cex.ReplayCost;
-import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.cex.shrink.MinimisedRun;
 import dev.pagetwin.checker.model.cex.shrink.Minimiser;
@@ -106,7 +106,7 @@ public final class CounterexampleDrafts {
         if (combinesFeatures && withoutSuffixes.length() <= MAX_PRESET_NAME) {
             return withoutSuffixes;
         }
-        return Texts.toKebabCase(preset.name(), MAX_PRESET_NAME);
+        return CexTextRules.toKebabCase(preset.name(), MAX_PRESET_NAME);
     }
 
     /**

@@ -21,23 +21,23 @@ class LongTagsTest {
         assertEquals(
                 "at step 3: page p0 should read tag a in granule 200, reads 0 (2 of 256 granules differ)", raw.words());
         assertTrue(raw.summary().endsWith("spec a in granule 200, impl 0 (2 of 256 granules differ)"));
-        Divergence stored = Texts.sanitise(raw);
+        Divergence stored = DivergenceSanitiser.sanitise(raw);
         assertEquals(raw.tree(), stored.tree());
-        assertEquals(stored, Texts.sanitise(stored));
+        assertEquals(stored, DivergenceSanitiser.sanitise(stored));
     }
 
     @Test
     void abbreviatesTruncatedValues() {
-        Divergence stored = Texts.sanitise(divergence("1".repeat(256), "0".repeat(256)));
+        Divergence stored = DivergenceSanitiser.sanitise(divergence("1".repeat(256), "0".repeat(256)));
         assertTrue(stored.differences().get(0).spec().endsWith("(256 characters, 04451000)"));
         assertTrue(stored.words().contains("tag 1 in granule 0, reads 0"));
-        assertEquals(stored, Texts.sanitise(stored));
+        assertEquals(stored, DivergenceSanitiser.sanitise(stored));
     }
 
     @Test
     void keepsShortValues() {
         assertEquals(
                 "at step 3: page p0 should read tag 0010, reads 0000",
-                Texts.sanitise(divergence("0010", "0000")).words());
+                DivergenceSanitiser.sanitise(divergence("0010", "0000")).words());
     }
 }

@@ -65,14 +65,14 @@ class ReplayCostTest {
     @Test
     void theLargestMachineIsCountedWithoutOverflow() throws CexException {
         Bounds largest = new Bounds(26, Va.MAX, Pfn.MAX, SlotId.MAX, 4096, 16, 16, Profile.DEFAULT).withOffsets(1024);
-        Counterexample cex = cex(largest, Texts.MAX_STEPS);
+        Counterexample cex = cex(largest, CexLimits.MAX_STEPS);
         assertThat(ReplayCost.tooLongToRun(cex)).isNotNull();
         assertThat(ReplayCost.tooLongToReplay(cex))
                 .startsWith("found 1262728694068800000 ")
                 .endsWith("(steps 50000, state elements 570672128), expected at most 30000000000");
         assertThat(ReplayCost.tooLargeToExport(cex)).isNotNull();
         assertThat(ReplayCost.tooManyOperations(cex)).isNotNull();
-        assertThat(ReplayCost.shrinkBudget(largest, Texts.MAX_STEPS)).isEqualTo(new ShrinkBudget(1));
+        assertThat(ReplayCost.shrinkBudget(largest, CexLimits.MAX_STEPS)).isEqualTo(new ShrinkBudget(1));
     }
 
     @Test

@@ -11,7 +11,7 @@ import dev.pagetwin.checker.litmus.verdict.ColumnResult;
 import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.JointOutcomes;
 import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Texts;
+import dev.pagetwin.checker.model.cex.DivergenceSanitiser;
 import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.check.FailureWriter;
 import dev.pagetwin.checker.model.check.FailureResults;
@@ -226,7 +226,7 @@ public final class LitmusDesigns {
     }
 
     private static TestResult reportUnshrunk(DesignFailure failure) {
-        Divergence divergence = Texts.sanitise(failure.run().divergence());
+        Divergence divergence = DivergenceSanitiser.sanitise(failure.run().divergence());
         return ModelVerdicts.judge(new Diverged(failure.origin(), divergence.summary() + "; not shrunk"))
                 .withSignature(FailureResults.signature(divergence));
     }

@@ -19,8 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link BestRun}, and returns whether any run was accepted. {@link SimplicityRanking} ranks the values, from 0 for the
  * simplest.
  *
- * <p>An accepted candidate replaces the best run in the middle of a pass. So the loops ask {@link #stepHasArgument} whether the
- * step at an index still has the argument that they are changing.
+ * <p>An accepted candidate replaces the best run in the middle of a pass. So the loops ask {@link #stepHasArgument}
+ * whether the step at an index still has the argument that they are changing.
  */
 final class ArgumentPasses {
     /**
@@ -40,7 +40,7 @@ final class ArgumentPasses {
         return index < best.size() ? Ops.kindOf(best.ops().get(index)).args() : List.of();
     }
 
-    /** Whether the operation at an index still has this argument; the trace may have changed. */
+    /** Whether the operation at an index still has this argument; the run may have changed. */
     static boolean stepHasArgument(BestRun best, int index, OpKind.Arg arg) {
         return argumentsOfStep(best, index).contains(arg);
     }

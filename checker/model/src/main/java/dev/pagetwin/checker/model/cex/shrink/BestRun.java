@@ -13,8 +13,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Holds the best failing run that the {@link Minimiser} has so far. The minimiser has several <em>passes</em>, each
  * with its own way of editing steps. A pass reads the best run's steps, edits them, and {@link #offer offers} the
  * result as a <em>candidate</em>. This class runs the candidate. It adopts the candidate if that has the same failure
- * and a smaller {@link RunComplexity}, which ranks runs by how short and simple they are. Each run of a candidate is one
- * <em>trial</em>, and counts against the budget.
+ * and a smaller {@link RunComplexity}, which ranks runs by how short and simple they are. Each run of a candidate is
+ * one <em>trial</em>, and counts against the budget.
  *
  * <p>An edit can make later steps impossible. The specification <em>rejects</em> such a step, which then has no effect.
  * Rejected steps are dropped from each candidate. A <em>rare call</em> is a system call that few programs make. A
@@ -24,7 +24,7 @@ final class BestRun {
     /** A run with at most this many steps is short enough for the passes that take quadratic time. */
     private static final int MAX_SHORT_LENGTH = 40;
 
-    /** Longer candidates are not remembered, so that long traces do not fill the memory. */
+    /** Longer candidates are not remembered, so that long runs do not fill the memory. */
     private static final int MAX_REMEMBERED_LENGTH = 64;
 
     /** Runs a list of steps. */
@@ -47,8 +47,8 @@ final class BestRun {
     /** The best run so far. */
     private Run run;
 
-    /** The measure of {@link #run}. */
-    private RunComplexity measure;
+    /** The complexity of {@link #run}. */
+    private RunComplexity complexity;
 
     /**
      * Starts with {@code ops} as the best run. Running them is the first trial, and they must have the wanted failure.
@@ -63,17 +63,17 @@ final class BestRun {
         if (!hasWantedFailure(wantedFailure, run)) {
             throw new NoFailureToShrink("the operations do not fail as they should: " + run.divergence());
         }
-        this.measure = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
+        this.complexity = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
         dropRejectedStepsOfBestRun();
     }
 
     /**
-     * From now on, races count in the measure. Two calls race, or overlap, if one starts before the other has ended. If
-     * two runs are otherwise equally simple, the run with fewer overlapping calls wins.
+     * From now on, overlapping calls count in the complexity. Two calls overlap if one starts before the other has
+     * ended. If two runs are otherwise equally simple, the run with fewer overlapping calls wins.
      */
     void avoidOverlappingCalls() {
         countsOverlappingCalls = true;
-        measure = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
+        complexity = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
         refused.clear();
     }
 
@@ -84,9 +84,9 @@ final class BestRun {
         refused.clear();
     }
 
-    /** Whether any calls race. Always false before {@link #avoidOverlappingCalls}. */
+    /** Whether any calls overlap. Always false before {@link #avoidOverlappingCalls}. */
     boolean hasOverlappingCalls() {
-        return measure.overlaps() > 0;
+        return complexity.overlaps() > 0;
     }
 
     private static boolean hasWantedFailure(FailureIdentity wanted, Run run) {
@@ -94,10 +94,10 @@ final class BestRun {
     }
 
     private void dropRejectedStepsOfBestRun() {
-        Run stripped = dropRejectedSteps(run);
-        if (stripped != run) {
-            run = stripped;
-            measure = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
+        Run cleanedRun = dropRejectedSteps(run);
+        if (cleanedRun != run) {
+            run = cleanedRun;
+            complexity = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
         }
     }
 
@@ -128,8 +128,8 @@ final class BestRun {
     }
 
     /**
-     * Makes the candidate, without its rejected steps, the best run if it has the same failure and a smaller measure.
-     * Returns whether it did.
+     * Makes the candidate, without its rejected steps, the best run if it has the same failure and a smaller
+     * complexity. Returns whether it did.
      */
     boolean offer(List<Op> candidate) {
         if (candidate.isEmpty() || candidate.equals(ops()) || refused.contains(candidate)) {
@@ -139,42 +139,48 @@ final class BestRun {
         if (found == null) {
             return false;
         }
-        Run stripped = dropRejectedSteps(found);
-        RunComplexity candidateMeasure = RunComplexity.of(stripped.ops(), simplicity, countsOverlappingCalls);
+        Run cleanedRun = dropRejectedSteps(found);
+        RunComplexity candidateComplexity = RunComplexity.of(cleanedRun.ops(), simplicity, countsOverlappingCalls);
         boolean hasMoreRareCalls =
-                avoidsRareCalls && CommonCalls.countRare(stripped.ops()) > CommonCalls.countRare(ops());
-        boolean isSmaller = candidateMeasure.compareTo(measure) < 0;
+                avoidsRareCalls && CommonCalls.countRare(cleanedRun.ops()) > CommonCalls.countRare(ops());
+        boolean isSmaller = candidateComplexity.compareTo(complexity) < 0;
         if (!isSmaller || hasMoreRareCalls) {
             rememberAsRefused(candidate);
             return false;
         }
-        run = stripped;
-        measure = candidateMeasure;
+        run = cleanedRun;
+        complexity = candidateComplexity;
         return true;
     }
 
     /**
-     * Like {@link #offer}, but accepts a candidate for having fewer rare calls, whatever its measure. The candidate may
-     * have more steps than the best run, up to {@code maxSteps}. It must not have more system calls; one system call
-     * can take several steps.
+     * Like {@link #offer}, but accepts a candidate for having fewer rare calls, whatever its complexity. The candidate
+     * may have more steps than the best run, up to {@code maxSteps}. It must not have more system calls; one system
+     * call can take several steps.
      */
     boolean offerWithFewerRareCalls(List<Op> candidate, int maxSteps) {
         Run found = runIfSameFailure(candidate);
         if (found == null) {
             return false;
         }
-        Run stripped = dropRejectedSteps(found);
-        List<Op> steps = stripped.ops();
-        if (steps.size() > maxSteps
-                || CommonCalls.countRare(steps) >= CommonCalls.countRare(ops())
-                || simplicity.groupIntoCalls(steps).count() > simplicity.groupIntoCalls(ops()).count()) {
+        Run cleanedRun = dropRejectedSteps(found);
+        List<Op> steps = cleanedRun.ops();
+        if (steps.size() > maxSteps) {
             return false;
         }
-        run = stripped;
-        measure = RunComplexity.of(steps, simplicity, countsOverlappingCalls);
+        boolean hasFewerRareCalls = CommonCalls.countRare(steps) < CommonCalls.countRare(ops());
+        if (!hasFewerRareCalls || countCalls(steps) > countCalls(ops())) {
+            return false;
+        }
+        run = cleanedRun;
+        complexity = RunComplexity.of(steps, simplicity, countsOverlappingCalls);
         // The best run may have grown, so a candidate that was refused as too long may now be smaller.
         refused.clear();
         return true;
+    }
+
+    private long countCalls(List<Op> steps) {
+        return simplicity.groupIntoCalls(steps).count();
     }
 
     /** Runs the candidate; null unless it has the same failure. */

@@ -9,11 +9,11 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A shrink {@link ShrinkPass} that makes three edits at once: it changes an argument, replaces one id (a process, address,
- * frame or slot) by another, and removes a step. Some detours need that. One through fork and copy-on-write ends on
- * another page or in the child, so no single edit removes it.
+ * A {@link ShrinkPass} that makes three edits at once: it changes an argument, replaces one id (a process,
+ * address, frame or slot) by another, and removes a step. For example, a needless fork with copy-on-write moves the
+ * failure to another page or into the child. No single edit removes that fork and keeps the failure.
  *
- * <p>Each method makes one of the edits in every way, and hands the result to the next. All return whether
+ * <p>Each method makes one of the edits in every way, and hands the result to the next. Each method returns whether
  * {@link BestRun} accepted a candidate.
  */
 final class CombinedEditsPass {

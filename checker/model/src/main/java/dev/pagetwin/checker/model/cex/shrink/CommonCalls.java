@@ -26,6 +26,9 @@ import java.util.Set;
  * A shrink pass that replaces a rare system call by munmap or exit, even if that costs steps. This keeps a
  * counterexample from blaming the wrong call: a leak that ends in {@code MADV_FREE} looks like a bug of
  * {@code MADV_FREE}, although every program that frees memory may have that leak.
+ *
+ * <p>A <em>call</em> can take several steps: munmap and exit are followed by a <em>zap</em> step for each PTE that they
+ * clear. The {@link Minimiser} runs this pass when no other pass helps.
  */
 final class CommonCalls {
     /** The calls and accesses of an ordinary program. */
@@ -86,18 +89,18 @@ final class CommonCalls {
         // For each step, the index of the first step of its call.
         List<Integer> callStartOfStep = simplicity.groupIntoCalls(ops).firstSteps();
         Integer callStart = callStartOfStep.get(rareStep);
-        List<Op> rest = new ArrayList<>();
+        List<Op> otherSteps = new ArrayList<>();
         int lastPosition = 0;
         for (int step = 0; step < ops.size(); step++) {
             if (callStartOfStep.get(step).equals(callStart)) {
-                lastPosition = rest.size();
+                lastPosition = otherSteps.size();
             } else {
-                rest.add(ops.get(step));
+                otherSteps.add(ops.get(step));
             }
         }
         for (int position = lastPosition; position >= callStart; position--) {
-            for (List<Op> unmapping : unmappingCalls(rest.subList(0, position), StepEdits.idsUsedBy(ops))) {
-                List<Op> candidate = new ArrayList<>(rest);
+            for (List<Op> unmapping : unmappingCalls(otherSteps.subList(0, position), StepEdits.idsUsedBy(ops))) {
+                List<Op> candidate = new ArrayList<>(otherSteps);
                 candidate.addAll(position, unmapping);
                 if (best.offerWithFewerRareCalls(candidate, maxSteps)) {
                     return true;
@@ -126,9 +129,10 @@ final class CommonCalls {
                 exits.add(withZaps(new Exit(mm), mm, machine));
             }
         }
-        munmaps.addAll(exits);
-        munmaps.removeIf(List::isEmpty);
-        return munmaps;
+        List<List<Op>> calls = new ArrayList<>(munmaps);
+        calls.addAll(exits);
+        calls.removeIf(List::isEmpty);
+        return calls;
     }
 
     /** Returns the call, followed by the zap steps that clear its PTEs. Empty if the call cannot begin. */

@@ -11,9 +11,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A shrink {@link ShrinkPass} that inserts a new step, or replaces one or two steps with a new step. That opens a different
- * route to the failure, on which other steps may be redundant. Only steps that the specification accepts at that point
- * are tried.
+ * A {@link ShrinkPass} that inserts a new step, or replaces one or two steps with a new step. That opens a
+ * different route to the failure, on which other steps may be redundant. Only steps that the specification accepts at
+ * that point are tried.
  */
 final class InsertionPass {
     /** An inserted step gets only the simplest value of each argument that is not an id. */
@@ -100,22 +100,28 @@ final class InsertionPass {
         List<Id> ids = StepEdits.idsUsedBy(ops);
         List<Op> candidates = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
-            // Build the Cartesian product of the arguments' values, one argument at a time.
-            List<List<@Nullable Object>> argumentLists = List.of(List.of());
-            for (OpKind.Arg arg : kind.args()) {
-                List<List<@Nullable Object>> longer = new ArrayList<>();
-                for (List<@Nullable Object> arguments : argumentLists) {
-                    for (@Nullable Object value : values(arg, ids, valuesPerArgument)) {
-                        List<@Nullable Object> next = new ArrayList<>(arguments);
-                        next.add(value);
-                        longer.add(next);
-                    }
-                }
-                argumentLists = longer;
+            for (List<@Nullable Object> arguments : argumentCombinations(kind, ids, valuesPerArgument)) {
+                candidates.add(kind.make(arguments));
             }
-            argumentLists.forEach(arguments -> candidates.add(kind.make(arguments)));
         }
         return candidates;
+    }
+
+    /** The Cartesian product of the values of an operation's arguments. Each inner list has one value per argument. */
+    private List<List<@Nullable Object>> argumentCombinations(OpKind kind, List<Id> ids, int valuesPerArgument) {
+        List<List<@Nullable Object>> combinations = List.of(List.of());
+        for (OpKind.Arg arg : kind.args()) {
+            List<List<@Nullable Object>> extendedCombinations = new ArrayList<>();
+            for (List<@Nullable Object> combination : combinations) {
+                for (@Nullable Object value : values(arg, ids, valuesPerArgument)) {
+                    List<@Nullable Object> extended = new ArrayList<>(combination);
+                    extended.add(value);
+                    extendedCombinations.add(extended);
+                }
+            }
+            combinations = extendedCombinations;
+        }
+        return combinations;
     }
 
     private List<? extends @Nullable Object> values(OpKind.Arg arg, List<Id> ids, int valuesPerArgument) {

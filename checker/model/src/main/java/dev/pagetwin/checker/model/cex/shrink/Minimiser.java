@@ -5,12 +5,13 @@ import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
 /**
- * Shrinks a failing run to one that is easier to read and has the same failure. Each {@link ShrinkPass} proposes edited runs,
- * and {@link BestRun} keeps those that still fail and have a smaller {@link RunComplexity}.
+ * Shrinks a failing run to one that is easier to read and has the same failure. Each {@link ShrinkPass} proposes edited
+ * runs, and {@link BestRun} keeps those that still fail and have a smaller {@link RunComplexity}.
  *
  * <ol>
  *   <li>Run the cheap passes until none makes progress.
- *   <li>Try the expensive passes, and then {@link CommonCalls}. After any progress, go back to step 1.
+ *   <li>Try the expensive passes, and then replace a rare system call ({@link CommonCalls}). After any progress, go
+ *       back to step 1.
  *   <li>Reorder steps so that calls interleave as little as the failure allows.
  * </ol>
  *
@@ -25,52 +26,63 @@ public final class Minimiser {
      * @throws IllegalArgumentException if the operations do not produce that failure
      */
     public static MinimisedRun minimise(
-            Bounds bounds, List<Op> ops, FailureIdentity keep, Trial trial, ShrinkBudget budget) {
-        return minimise(bounds, ops, keep, trial, budget, Integer.MAX_VALUE);
+            Bounds bounds, List<Op> ops, FailureIdentity wantedFailure, Trial trial, ShrinkBudget budget) {
+        return minimise(bounds, ops, wantedFailure, trial, budget, Integer.MAX_VALUE);
     }
 
     /**
-     * Shrinks likewise, but takes munmap or exit for a rarer call only if the run then has at most {@code maxSteps}.
+     * Shrinks while preserving the given failure.
+     *
+     * @param maxSteps the length to which the run may grow when a rare system call is replaced by munmap or exit
      */
     public static MinimisedRun minimise(
-            Bounds bounds, List<Op> ops, FailureIdentity keep, Trial trial, ShrinkBudget budget, int maxSteps) {
+            Bounds bounds, List<Op> ops, FailureIdentity wantedFailure, Trial trial, ShrinkBudget budget, int maxSteps) {
         SimplicityRanking simplicity = new SimplicityRanking(bounds);
-        BestRun best = new BestRun(ops, trial, keep, simplicity, budget);
-        ArgumentPasses values = new ArgumentPasses(simplicity);
-        ReorderingPasses reorder = new ReorderingPasses(simplicity);
-        InsertionPass inserted = new InsertionPass(bounds, simplicity);
+        BestRun best = new BestRun(ops, trial, wantedFailure, simplicity, budget);
+        ArgumentPasses arguments = new ArgumentPasses(simplicity);
+        ReorderingPasses reordering = new ReorderingPasses(simplicity);
+        InsertionPass insertion = new InsertionPass(bounds, simplicity);
         List<ShrinkPass> cheap = List.of(
                 RemovalPasses::removeChunks,
                 ArgumentPasses::simplifyRaces,
                 RenumberingPasses::renumberByFirstUse,
                 RenumberingPasses::mergeOrExchangeIds,
-                values::changeSingleArguments,
-                values::changeValueInAllSteps,
-                reorder::sortSteps);
+                arguments::changeSingleArguments,
+                arguments::changeValueInAllSteps,
+                reordering::sortSteps);
         List<ShrinkPass> expensive = List.of(
                 RemovalPasses::removeRanges,
                 RemovalPasses::removePairsAndTriples,
-                values::changeArgumentPairs,
+                arguments::changeArgumentPairs,
                 ReorderingPasses::moveSingleSteps,
                 RenumberingPasses::mergeOrExchangeIdsInRanges,
-                inserted::run,
-                new CombinedEditsPass(values)::run);
-        CommonCalls common = new CommonCalls(bounds, simplicity);
+                insertion::run,
+                new CombinedEditsPass(arguments)::run);
+        CommonCalls commonCalls = new CommonCalls(bounds, simplicity);
         boolean madeProgress = true;
         while (madeProgress && !best.isOutOfBudget()) {
             madeProgress =
-                    runEach(cheap, best) || runUntilProgress(expensive, best) || common.replaceOne(best, maxSteps);
+                    runEach(cheap, best) || runUntilProgress(expensive, best) || commonCalls.replaceOne(best, maxSteps);
         }
-        // This comes last, because the way to a shorter run often leads through one of the same length that has a race.
-        List<ShrinkPass> untangling = List.of(reorder::moveWholeCalls, ReorderingPasses::moveSingleSteps, RenumberingPasses::renumberByFirstUse);
+        // This phase comes last, because the way to a shorter run often leads through a run whose calls overlap.
+        separateOverlappingCalls(best, reordering, insertion);
+        return new MinimisedRun(best.ops(), best.run(), best.trials(), ops.size(), best.isOutOfBudget());
+    }
+
+    /** Reorders the steps so that, as far as the failure allows, each call ends before the next call begins. */
+    private static void separateOverlappingCalls(BestRun best, ReorderingPasses reordering, InsertionPass insertion) {
+        List<ShrinkPass> passes = List.of(
+                reordering::moveWholeCalls, ReorderingPasses::moveSingleSteps, RenumberingPasses::renumberByFirstUse);
         if (best.isShort()) {
             best.avoidOverlappingCalls();
         }
-        boolean keepsUntangling = best.hasOverlappingCalls();
-        while (keepsUntangling && !best.isOutOfBudget()) {
-            keepsUntangling = runEach(untangling, best) || (best.hasOverlappingCalls() && inserted.run(best));
+        if (!best.hasOverlappingCalls()) {
+            return;
         }
-        return new MinimisedRun(best.ops(), best.run(), best.trials(), ops.size(), best.isOutOfBudget());
+        boolean madeProgress = true;
+        while (madeProgress && !best.isOutOfBudget()) {
+            madeProgress = runEach(passes, best) || (best.hasOverlappingCalls() && insertion.run(best));
+        }
     }
 
     /** Runs all passes; returns whether any made progress. */

@@ -4,7 +4,10 @@ import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Shrink passes that remove steps. Each is a {@link ShrinkPass}, and returns whether one of its candidates was accepted. */
+/**
+ * Shrink passes that remove steps. Each is a {@link ShrinkPass}, and returns whether one of its candidates was
+ * accepted.
+ */
 final class RemovalPasses {
     /** The longest list of which all triples are tried. */
     private static final int MAX_LENGTH_FOR_TRIPLES = 14;
@@ -25,7 +28,7 @@ final class RemovalPasses {
         return accepted;
     }
 
-    /** Removes any contiguous range, since a detour must go as a whole. */
+    /** Removes any contiguous range, since a needless sequence of steps can often be removed only as a whole. */
     static boolean removeRanges(BestRun best) {
         boolean accepted = false;
         for (int length = 2; length < best.size() && best.isShort(); length++) {

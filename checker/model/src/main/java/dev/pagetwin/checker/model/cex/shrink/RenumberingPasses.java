@@ -18,8 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Shrink passes that renumber ids: processes, addresses, frames, slots, file offsets and swap devices. Each is a
- * {@link ShrinkPass}, and returns whether one of its candidates was accepted. Renumbering can hide the failure, since the
- * first process is special and ranges must stay contiguous. So each candidate is run like any other edit.
+ * {@link ShrinkPass}, and returns whether one of its candidates was accepted. Renumbering can hide the failure, since
+ * the first process is special and ranges must stay contiguous. So each candidate is run like any other edit.
  *
  * <p>To <em>merge</em> two ids is to replace every use of the first id with the second.
  */
@@ -73,7 +73,7 @@ final class RenumberingPasses {
         return id instanceof Pfn ? Pfn.of(index) : SlotId.of(index);
     }
 
-    /** Merges or exchanges two ids throughout the trace. */
+    /** Merges or exchanges two ids throughout the run. */
     static boolean mergeOrExchangeIds(BestRun best) {
         boolean accepted = false;
         for (Id from : StepEdits.idsUsedBy(best.ops())) {

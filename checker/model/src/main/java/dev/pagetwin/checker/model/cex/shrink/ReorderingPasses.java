@@ -6,8 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Shrink passes that reorder steps. Each is a {@link ShrinkPass}, and returns whether one of its candidates was accepted.
- * They bring independent steps into the order of {@link SimplicityRanking#sortKey}, and keep the steps of one call together.
+ * Shrink passes that reorder steps. Each is a {@link ShrinkPass}, and returns whether one of its candidates was
+ * accepted. They bring independent steps into the order of {@link SimplicityRanking#sortKey}, and keep the steps of one
+ * call together.
  */
 final class ReorderingPasses {
     private final SimplicityRanking simplicity;
@@ -16,7 +17,7 @@ final class ReorderingPasses {
         this.simplicity = simplicity;
     }
 
-    /** Moves an operation ahead of one that sorts after it. Long traces only swap neighbours. */
+    /** Moves an operation ahead of one that sorts after it. Long runs only swap neighbours. */
     boolean sortSteps(BestRun best) {
         boolean accepted = false;
         for (int to = 0; to < best.size(); to++) {

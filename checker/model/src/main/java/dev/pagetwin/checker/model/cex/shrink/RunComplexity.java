@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * How complex a run is. The components are compared in their order, and the smaller measure is the simpler run. Every
- * edit that {@link BestRun#offer} accepts lowers the measure, so shrinking terminates.
+ * How complex a run is. The components are compared in their order, and the smaller value is the simpler run. Every
+ * edit that {@link BestRun#offer} accepts lowers the complexity, so shrinking terminates.
  *
  * @param length the number of steps
- * @param distinctIds the number of distinct processes, addresses, frames and so on. Their numbers are arbitrary, and affect
- *     only {@code order}
- * @param argumentWeight the sum of the {@link SimplicityRanking} ranks of all other arguments. A missing id adds 1. A race adds more
- *     the later it comes and the higher its address is
+ * @param distinctIds the number of distinct processes, addresses, frames and so on. Their numbers are arbitrary, and
+ *     affect only {@code sortKeys}
+ * @param argumentWeight the sum of the {@link SimplicityRanking} ranks of all other arguments. A missing id adds 1. A
+ *     race adds more the later it comes and the higher its address is
  * @param overlaps how much the steps of different calls interleave, or 0 while that is not counted
  * @param sortKeys the sort keys of all steps, concatenated. This makes one order of independent steps the canonical one
  */
@@ -34,7 +34,7 @@ record RunComplexity(int length, int distinctIds, long argumentWeight, int overl
     static RunComplexity of(List<Op> ops, SimplicityRanking simplicity, boolean countsOverlaps) {
         Set<Object> ids = new HashSet<>();
         long weight = 0;
-        List<Integer> order = new ArrayList<>();
+        List<Integer> sortKeys = new ArrayList<>();
         for (Op op : ops) {
             for (OpKind.Arg arg : Ops.kindOf(op).args()) {
                 Object value = arg.of(op);
@@ -46,17 +46,26 @@ record RunComplexity(int length, int distinctIds, long argumentWeight, int overl
                     ids.add(value);
                 }
             }
-            if (op instanceof Raced raced && raced.race() instanceof LockRace race) {
-                weight += race.number();
-            } else if (op instanceof Raced raced && raced.race() instanceof PteRace race) {
-                weight += 2L * race.number()
-                        + (race.beforeWrite() ? 0 : 1)
-                        + race.va().index();
-            }
-            order.addAll(simplicity.sortKey(op));
+            weight += weightOfRace(op);
+            sortKeys.addAll(simplicity.sortKey(op));
         }
         int overlaps = countsOverlaps ? simplicity.groupIntoCalls(ops).overlaps() : 0;
-        return new RunComplexity(ops.size(), ids.size(), weight, overlaps, order);
+        return new RunComplexity(ops.size(), ids.size(), weight, overlaps, sortKeys);
+    }
+
+    /** The weight of what another CPU does during a step, or 0. An earlier race and a lower address are simpler. */
+    private static long weightOfRace(Op op) {
+        if (!(op instanceof Raced raced)) {
+            return 0;
+        }
+        if (raced.race() instanceof LockRace race) {
+            return race.number();
+        }
+        if (raced.race() instanceof PteRace race) {
+            long moment = 2L * race.number() + (race.beforeWrite() ? 0 : 1);
+            return moment + race.va().index();
+        }
+        return 0;
     }
 
     @Override

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.common.stop.Stop;
  * @param stop cancels shrinking, which then returns its best result so far
  */
 public record ShrinkBudget(long trials, Stop stop) {
-    /** Enough for traces of a few hundred steps. */
+    /** Enough for runs of a few hundred steps. */
     public static final ShrinkBudget DEFAULT = new ShrinkBudget(100_000);
 
     /** A budget without cancellation. */

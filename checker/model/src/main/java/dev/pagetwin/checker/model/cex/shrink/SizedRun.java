@@ -29,8 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>An <em>id</em> is an argument that names an object, such as a process, address, frame or slot. The <em>domain</em>
  * of an argument is the list of its legal values on a machine, with null last if the argument may be null.
  *
- * <p>Each step is an {@link Op}. {@code Edit.map(op, f)} returns a copy of a step in which each argument's value is
- * replaced by {@code f(argument, old value)}. A step has a <em>race</em> if another CPU acts during that step.
+ * <p>Each step is an {@link Op}. {@code StepEdits.mapArguments(op, f)} returns a copy of a step in which each
+ * argument's value is replaced by {@code f(argument, old value)}. A step has a <em>race</em> if another CPU acts during
+ * that step.
  */
 public record SizedRun(Bounds bounds, List<Op> ops) {
     /** Returns the run with all races removed, except for the race of the last step. */
@@ -51,9 +52,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         Map<OpKind.Arg, List<@Nullable Object>> domains = new HashMap<>();
         List<Op> fitted = new ArrayList<>();
         for (Op original : ops) {
-            Op op = original instanceof Large.Fault fault && other.order() == 0
-                    ? new Fault(fault.mm(), fault.va(), /* write= */ true, fault.page())
-                    : original;
+            Op op = withoutImpossibleLargeFault(original, other);
             boolean hasValueForEachArgument = true;
             for (OpKind.Arg arg : Ops.kindOf(op).args()) {
                 int domainSize =
@@ -73,15 +72,25 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         return new SizedRun(other, fitted);
     }
 
+    /** Turns a large-folio fault into an ordinary write fault, if the bounds have no large folios. */
+    private static Op withoutImpossibleLargeFault(Op op, Bounds bounds) {
+        if (op instanceof Large.Fault fault && bounds.order() == 0) {
+            return new Fault(fault.mm(), fault.va(), /* write= */ true, fault.page());
+        }
+        return op;
+    }
+
     /** Returns the value if it is in the domain, and otherwise the domain's highest value that is not null. */
     private static @Nullable Object clamp(@Nullable Object value, List<@Nullable Object> domain, OpKind.Arg arg) {
         // Skip the null at the end of the domain, if there is one.
         int highestIndex = domain.size() - (arg.nullable() ? 2 : 1);
-        // An id's index is its position in the domain. Null always fits. So does an Op.Alloc, which says which
-        // allocation of the step fails, and does not depend on the machine's size.
-        boolean fits = value instanceof Id id
-                ? id.index() <= highestIndex
-                : value == null || value instanceof Op.Alloc || domain.contains(value);
+        if (value instanceof Id id) {
+            // An id's index is its position in the domain.
+            return id.index() <= highestIndex ? value : domain.get(highestIndex);
+        }
+        // Null always fits. So does an Op.Alloc, which says which allocation of the step fails, and does not depend on
+        // the machine's size.
+        boolean fits = value == null || value instanceof Op.Alloc || domain.contains(value);
         return fits ? value : domain.get(highestIndex);
     }
 
@@ -92,10 +101,10 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
      * machines have exactly one region.
      */
     private @Nullable Object movedWithTagStorage(@Nullable Object value, Bounds other) {
-        if (value instanceof Pfn frame
-                && bounds.regions().size() == 1
-                && other.regions().size() == 1
-                && bounds.regions().get(0).stores(frame.index())) {
+        if (bounds.regions().size() != 1 || other.regions().size() != 1) {
+            return value;
+        }
+        if (value instanceof Pfn frame && bounds.regions().get(0).stores(frame.index())) {
             int oldStart = bounds.regions().get(0).tagStart();
             int newStart = other.regions().get(0).tagStart();
             return frame.plus(newStart - oldStart);
@@ -117,8 +126,10 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
             }
         }
         int longest = room;
-        return StepEdits.mapArguments(
-                op, (arg, old) -> isLength(arg) && old instanceof Integer length && length > longest ? longest : old);
+        return StepEdits.mapArguments(op, (arg, old) -> {
+            boolean isTooLong = isLength(arg) && old instanceof Integer length && length > longest;
+            return isTooLong ? longest : old;
+        });
     }
 
     private static boolean isLength(OpKind.Arg arg) {

@@ -65,13 +65,13 @@ final class StepEdits {
     }
 
     /** The list with two ids exchanged. */
-    static List<Op> withIdsExchanged(List<Op> ops, Id a, Id b) {
+    static List<Op> withIdsExchanged(List<Op> ops, Id first, Id second) {
         return ops.stream()
                 .map(op -> mapArguments(op, (arg, old) -> {
-                    if (a.equals(old)) {
-                        return b;
+                    if (first.equals(old)) {
+                        return second;
                     }
-                    return b.equals(old) ? a : old;
+                    return second.equals(old) ? first : old;
                 }))
                 .toList();
     }

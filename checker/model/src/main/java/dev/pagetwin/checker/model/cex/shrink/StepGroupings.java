@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.eclipse.collections.api.bag.Bag;
 import org.eclipse.collections.api.factory.Bags;
 
@@ -98,16 +97,17 @@ final class StepGroupings {
         return groupUntil(run, (before, after) -> holdsPages(before) && !holdsPages(after));
     }
 
-    private static boolean holdsPages(Machine m) {
-        return !m.folios().isEmpty() || m.slots().any(slot -> slot.state() != SlotState.FREE);
+    private static boolean holdsPages(Machine machine) {
+        return !machine.folios().isEmpty() || machine.slots().any(slot -> slot.state() != SlotState.FREE);
     }
 
     /** Ends a group whenever no call is in progress. Dropping only a part of a call would leave a lock held. */
     static int[] byCall(SizedRun run) {
-        return groupUntil(
-                run,
-                (before, after) -> !after.mms().any(mm -> mm.call() != null)
-                        && !after.folios().any(Finishing::isBusy));
+        return groupUntil(run, (before, after) -> !hasCallInProgress(after));
+    }
+
+    private static boolean hasCallInProgress(Machine machine) {
+        return machine.mms().any(mm -> mm.call() != null) || machine.folios().any(Finishing::isBusy);
     }
 
     /**
@@ -116,13 +116,13 @@ final class StepGroupings {
      */
     private static int[] groupUntil(SizedRun run, BiPredicate<Machine, Machine> ends) {
         int[] groupOfStep = new int[run.ops().size()];
-        Machine m = Machine.boot(run.bounds());
+        Machine machine = Machine.boot(run.bounds());
         int group = 0;
         for (int i = 0; i < groupOfStep.length; i++) {
             groupOfStep[i] = group;
-            Machine before = m;
-            m = run.ops().get(i).apply(m).machine();
-            if (ends.test(before, m)) {
+            Machine before = machine;
+            machine = run.ops().get(i).apply(machine).machine();
+            if (ends.test(before, machine)) {
                 group++;
             }
         }
@@ -135,30 +135,51 @@ final class StepGroupings {
      */
     static int[] byTags(SizedRun run) {
         int[] addressOfStep = byAddress(run);
-        // The pattern of an address is its list of tag stores, with the address set to 0 so that lists can be compared.
-        List<List<Op>> tagStoresOfAddress = Stream.<List<Op>>generate(ArrayList::new)
-                .limit(countGroups(addressOfStep))
-                .toList();
+        List<TagPattern> patternOfAddress = tagPatterns(run, addressOfStep);
+        List<TagPattern> sharedPatterns = sharedPatternsInGroupOrder(patternOfAddress);
+        int groupOfUniquePatterns = sharedPatterns.size();
+        int[] groupOfStep = new int[addressOfStep.length];
+        for (int i = 0; i < groupOfStep.length; i++) {
+            int position = sharedPatterns.indexOf(patternOfAddress.get(addressOfStep[i]));
+            groupOfStep[i] = position < 0 ? groupOfUniquePatterns : position;
+        }
+        return groupOfStep;
+    }
+
+    /** The steps that store tags at one address. Their address is set to 0, so that two patterns can be compared. */
+    private record TagPattern(List<Op> stores) {
+        boolean isEmpty() {
+            return stores.isEmpty();
+        }
+    }
+
+    /** The pattern of each group of {@link #byAddress}. */
+    private static List<TagPattern> tagPatterns(SizedRun run, int[] addressOfStep) {
+        int addresses = countGroups(addressOfStep);
+        List<TagPattern> patterns = new ArrayList<>();
+        for (int address = 0; address < addresses; address++) {
+            patterns.add(new TagPattern(new ArrayList<>()));
+        }
         for (int i = 0; i < addressOfStep.length; i++) {
             Op op = Raced.without(run.ops().get(i));
             if (op instanceof Stg || op instanceof TagRange || op instanceof TagHeap) {
-                tagStoresOfAddress
-                        .get(addressOfStep[i])
-                        .add(StepEdits.mapArguments(op, (arg, old) -> old instanceof Va ? Va.of(0) : old));
+                Op atAddressZero = StepEdits.mapArguments(op, (arg, old) -> old instanceof Va ? Va.of(0) : old);
+                patterns.get(addressOfStep[i]).stores().add(atAddressZero);
             }
         }
-        Bag<List<Op>> patternCounts = Bags.mutable.withAll(tagStoresOfAddress);
-        List<List<Op>> commonestFirst = tagStoresOfAddress.stream()
+        return patterns;
+    }
+
+    /** Lists the empty pattern, if it occurs, and then the patterns that several addresses share, commonest first. */
+    private static List<TagPattern> sharedPatternsInGroupOrder(List<TagPattern> patternOfAddress) {
+        Bag<TagPattern> counts = Bags.mutable.withAll(patternOfAddress);
+        Comparator<TagPattern> emptyThenCommonest = Comparator.comparingInt(
+                pattern -> pattern.isEmpty() ? Integer.MIN_VALUE : -counts.occurrencesOf(pattern));
+        return patternOfAddress.stream()
                 .distinct()
-                .filter(tags -> tags.isEmpty() || patternCounts.occurrencesOf(tags) > 1)
-                .sorted(Comparator.comparingInt(
-                        tags -> tags.isEmpty() ? Integer.MIN_VALUE : -patternCounts.occurrencesOf(tags)))
+                .filter(pattern -> pattern.isEmpty() || counts.occurrencesOf(pattern) > 1)
+                .sorted(emptyThenCommonest)
                 .toList();
-        // A unique pattern is not in the list, so indexOf() gives -1 and the address goes into the last group.
-        return Arrays.stream(addressOfStep)
-                .map(address -> commonestFirst.indexOf(tagStoresOfAddress.get(address)))
-                .map(group -> group < 0 ? commonestFirst.size() : group)
-                .toArray();
     }
 
     /** One group for each kind of operation. */

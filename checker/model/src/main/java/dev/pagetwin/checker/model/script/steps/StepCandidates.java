@@ -2,10 +2,10 @@ package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.model.cex.ArgumentValues;
 import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.CexTextRules;
 import dev.pagetwin.checker.model.cex.Line;
 import dev.pagetwin.checker.model.cex.RaceReader;
 import dev.pagetwin.checker.model.cex.ReplayCost;
-import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.spec.Bounds;
@@ -114,8 +114,8 @@ public final class StepCandidates {
     public static Op read(String text, Machine machine) throws CexException {
         // Treat the text as line 1 of a file without a name. A Line may be joined from several pieces, and has one
         // here.
-        Line.Piece wholeLine = new Line.Piece(/* at= */ 0, /* number= */ 1, /* before= */ 0);
-        WordCursor words = new Line("", Texts.printable(text), List.of(wholeLine)).words();
+        Line.Piece wholeLine = new Line.Piece(/* offset= */ 0, /* lineNumber= */ 1, /* charactersBefore= */ 0);
+        WordCursor words = new Line("", CexTextRules.printable(text), List.of(wholeLine)).words();
         Word name = words.next();
         WrittenStep step = WrittenStep.parse(/* line= */ 1, name, words);
         // A line of a file may end with the result that it expects. That is not allowed here.

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.CexLimits;
 import dev.pagetwin.checker.model.cex.Line;
-import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -73,9 +73,9 @@ public final class StepFile {
 
     /** @throws CexException if a line is malformed, a setting follows a step, or the file has no step or is too long */
     public static StepFile parse(String name, byte[] bytes) throws CexException {
-        if (bytes.length > Texts.MAX_FILE_BYTES) {
+        if (bytes.length > CexLimits.MAX_FILE_BYTES) {
             throw new CexException(
-                    name, /* line= */ 1, /* column= */ 1, "the file has more than " + Texts.MAX_FILE_BYTES + " bytes");
+                    name, /* line= */ 1, /* column= */ 1, "the file has more than " + CexLimits.MAX_FILE_BYTES + " bytes");
         }
         StepSettings settings = new StepSettings(name);
         List<WrittenLine> steps = new ArrayList<>();
@@ -97,9 +97,9 @@ public final class StepFile {
                 throw keyword.unexpected("a step; settings come before the first step");
             }
         }
-        if (steps.isEmpty() || steps.size() > Texts.MAX_STEPS) {
+        if (steps.isEmpty() || steps.size() > CexLimits.MAX_STEPS) {
             throw new CexException(
-                    name, /* line= */ 1, /* column= */ 1, steps.size() + " steps", "1 to " + Texts.MAX_STEPS);
+                    name, /* line= */ 1, /* column= */ 1, steps.size() + " steps", "1 to " + CexLimits.MAX_STEPS);
         }
         return new StepFile(name, settings, steps);
     }

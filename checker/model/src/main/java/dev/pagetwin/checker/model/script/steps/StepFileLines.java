@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.script.steps;
 
+import dev.pagetwin.checker.model.cex.CexTextRules;
 import dev.pagetwin.checker.model.cex.Line;
 import dev.pagetwin.checker.model.cex.OldSteps;
-import dev.pagetwin.checker.model.cex.Texts;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +31,7 @@ final class StepFileLines {
         for (String row : new String(bytes, StandardCharsets.UTF_8).lines().toList()) {
             number++;
             String withoutComment = row.split("#", 2)[0];
-            String text = Texts.printable(withoutComment.replace('\t', ' ').stripTrailing());
+            String text = CexTextRules.printable(withoutComment.replace('\t', ' ').stripTrailing());
             // A separator after the first step starts the footer. A separator before the first step is skipped.
             if (text.equals(SEPARATOR) && !lines.stream().allMatch(StepFileLines::isSetting)) {
                 break;
@@ -43,7 +43,7 @@ final class StepFileLines {
                 Line wrappedLine = lines.remove(lines.size() - 1);
                 lines.add(joined(wrappedLine, text, number));
             } else {
-                Line.Piece wholeRow = new Line.Piece(/* at= */ 0, number, /* before= */ 0);
+                Line.Piece wholeRow = new Line.Piece(/* offset= */ 0, number, /* charactersBefore= */ 0);
                 lines.add(new Line(name, text, List.of(wholeRow)));
             }
         }

@@ -151,7 +151,7 @@ final class StepSettings {
     private WordCursor completedLine(List<String> keys, Map<String, Word> given, Map<String, String> defaults) {
         StringBuilder text = new StringBuilder();
         List<Line.Piece> pieces =
-                new ArrayList<>(List.of(new Line.Piece(/* at= */ 0, /* number= */ 1, /* before= */ 0)));
+                new ArrayList<>(List.of(new Line.Piece(/* offset= */ 0, /* lineNumber= */ 1, /* charactersBefore= */ 0)));
         for (String key : keys) {
             Word word = given.get(key);
             if (word != null) {

@@ -1,0 +1,117 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.checker.model.design.DesignParameters;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/**
+ * Says which characters and names a counterexample file may contain, and converts other text to fit.
+ * {@link CexParser} shows an example file. The parser and the constructor of {@link Counterexample} apply the same
+ * rules, so that whatever is printed can be parsed again. {@link CexLimits} has the maximum lengths.
+ *
+ * <p>The <em>description</em> is the block of comment lines above the steps. A <em>difference</em> is a line of the
+ * footer, whose <em>columns</em> give a part of the state and its value in the specification and in the implementation.
+ */
+public final class CexTextRules {
+    /** A name in kebab case, such as {@code tiny-swap}. */
+    private static final Pattern KEBAB = Pattern.compile("[a-z0-9]+(?:-[a-z0-9]+)*");
+    /** Like {@link #KEBAB}, but dots may also join the parts, as in {@code linux-6.12}. */
+    private static final Pattern VERSIONED = Pattern.compile("[a-z0-9]+(?:[-.][a-z0-9]+)*");
+
+    private static final Pattern PROPERTY = Pattern.compile("[A-Z][A-Za-z0-9]*");
+
+    private CexTextRules() {}
+
+    /** The length in Unicode code points, which is what all limits count. */
+    static int length(String text) {
+        return text.codePointCount(0, text.length());
+    }
+
+    /** Whether this is a valid name: lower-case words and numbers, joined by hyphens. */
+    static boolean isName(String text) {
+        return text.length() <= CexLimits.MAX_NAME_LENGTH && KEBAB.matcher(text).matches();
+    }
+
+    /**
+     * Whether this names a design. The name may contain a version, as in {@code linux-6.12}, and parameters may follow
+     * it.
+     */
+    static boolean isDesignName(String text) {
+        String name = DesignParameters.withoutParameters(text);
+        boolean hasParameters = !name.equals(text);
+        return name.length() <= CexLimits.MAX_NAME_LENGTH
+                && VERSIONED.matcher(name).matches()
+                && (!hasParameters || DesignParameters.isList(DesignParameters.parameterListOf(text)));
+    }
+
+    /** Whether this can be the name of a checked property, such as {@code NoLostTags}. */
+    static boolean isPropertyName(String text) {
+        return PROPERTY.matcher(text).matches();
+    }
+
+    /** Whether a character is allowed: a space or a visible, non-control character. */
+    static boolean isVisible(int codePoint) {
+        return codePoint == ' '
+                || switch (Character.getType(codePoint)) {
+                    case Character.CONTROL,
+                            Character.FORMAT,
+                            Character.SURROGATE,
+                            Character.SPACE_SEPARATOR,
+                            Character.LINE_SEPARATOR,
+                            Character.PARAGRAPH_SEPARATOR -> false;
+                    default -> true;
+                };
+    }
+
+    /** Whether this is valid free text. It must be visible and not empty, with no outer or double spaces. */
+    static boolean isFreeText(String text, int maxLength) {
+        return isDescriptionLine(text, maxLength) && !text.isEmpty() && text.charAt(0) != ' ' && !text.contains("  ");
+    }
+
+    /**
+     * Whether this is a valid line of a description. It must have only visible characters, and no trailing space. It
+     * may be empty or indented.
+     */
+    static boolean isDescriptionLine(String text, int maxLength) {
+        return length(text) <= maxLength && text.codePoints().allMatch(CexTextRules::isVisible) && !text.endsWith(" ");
+    }
+
+    /**
+     * Whether this is a valid column of a difference. It must be ASCII, and have no double spaces, since double spaces
+     * separate the columns.
+     */
+    static boolean isColumn(String text, int maxLength) {
+        return isFreeText(text, maxLength) && isAscii(text);
+    }
+
+    static boolean isAscii(String text) {
+        return text.chars().allMatch(c -> c < 128);
+    }
+
+    /** The text with a question mark for everything that is not visible. */
+    public static String printable(String text) {
+        StringBuilder out = new StringBuilder();
+        text.codePoints().forEach(c -> out.appendCodePoint(isVisible(c) ? c : '?'));
+        return out.toString();
+    }
+
+    /** Whether this can be the name of a preset, a machine configuration such as {@code tag-storage+migration}. */
+    static boolean isPresetName(String text) {
+        return isName(text.replace('+', '-'));
+    }
+
+    /**
+     * Converts the name of a design, class or preset to kebab case, and cuts it to {@code maxLength} characters.
+     * Returns "design" if nothing is left of the name.
+     */
+    public static String toKebabCase(String text, int maxLength) {
+        // Splits camel case, and turns each run of other characters into a hyphen: "TagPool_2" becomes "tag-pool-2".
+        String words = text.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "-")
+                .toLowerCase(Locale.ROOT)
+                .replaceAll("[^a-z0-9]+", "-")
+                .replaceAll("^-", "");
+        // Cut the name, and drop a hyphen that is left at its end.
+        String name = words.substring(0, Math.min(words.length(), maxLength)).replaceAll("-$", "");
+        return name.isEmpty() ? "design" : name;
+    }
+}

@@ -1,0 +1,72 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Step;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.spec.Bounds;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Checks, for the constructor of {@link Counterexample}, that each component can be written to a file and parsed again.
+ * Each method throws an {@link IllegalArgumentException} that names the first invalid field of the file.
+ */
+final class CounterexampleValidator {
+    private CounterexampleValidator() {}
+
+    static void checkTextFields(
+            String id, String title, String design, @Nullable String bug, String preset, String source, String why) {
+        requireValid("id", id, CexTextRules.isName(id));
+        requireValid("title", title, isFieldValue(title));
+        requireValid("design", design, CexTextRules.isDesignName(design));
+        if (bug != null) {
+            // A file says "none" if it has no seeded bug, so no bug may have that name.
+            requireValid("bug", bug, CexTextRules.isName(bug) && !bug.equals("none"));
+        }
+        requireValid("preset", preset, CexTextRules.isPresetName(preset));
+        requireValid("source", source, isFieldValue(source));
+        requireValid("why", why, why.isEmpty() || isFieldValue(why));
+    }
+
+    private static boolean isFieldValue(String text) {
+        return CexTextRules.isFreeText(text, CexLimits.MAX_VALUE_LENGTH);
+    }
+
+    static void checkDescription(List<String> lines) {
+        boolean startsWithText = !lines.isEmpty() && !lines.get(0).isBlank();
+        requireValid("description", "", startsWithText);
+        for (String line : lines) {
+            requireValid("description", line, CexTextRules.isDescriptionLine(line, CexLimits.MAX_DESCRIPTION_LENGTH));
+        }
+    }
+
+    /** Checks the steps up to the failure, and then the optional end: the further steps and the harm that they do. */
+    static void checkSteps(Bounds bounds, List<Step> steps, @Nullable End end) {
+        requireValid("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= CexLimits.MAX_STEPS);
+        requireValid("steps", steps.toString(), StepReader.canBeReadBack(bounds, steps));
+        if (end != null) {
+            String harm = end.harm().words();
+            requireValid("harm", harm, CexTextRules.isFreeText(harm, CexLimits.MAX_DESCRIPTION_LENGTH));
+            requireValid("steps", end.steps().toString(), StepReader.canBeReadBack(bounds, end.steps()));
+        }
+    }
+
+    /** Checks that the failure is at the last step, and that the violated properties fit the field "breaks". */
+    static void checkDivergence(Divergence divergence, int lastStep) {
+        requireValid("step", "step " + divergence.step(), divergence.step() == lastStep);
+        String breaks = String.join(", ", divergence.broken());
+        boolean fitsOnLine = breaks.length() <= CexLimits.MAX_VALUE_LENGTH;
+        requireValid("breaks", breaks, fitsOnLine && areDistinctPropertyNames(divergence.broken()));
+    }
+
+    private static boolean areDistinctPropertyNames(List<String> names) {
+        return names.stream().allMatch(CexTextRules::isPropertyName)
+                && names.stream().distinct().count() == names.size();
+    }
+
+    private static void requireValid(String field, String value, boolean isValid) {
+        if (!isValid) {
+            throw new IllegalArgumentException("a counterexample's " + field + " cannot be '" + value + "'");
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package dev.pagetwin.checker.model.cex.shrink;
+
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.compound.Raced;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Shortens a long failing run for the {@link SizeShrinker}, by removing many steps in each trial. The steps are divided
+ * into <em>groups</em> that belong together, such as all steps on one address: see {@link StepGroupings}. A
+ * <em>chunk</em> is a range of consecutive groups. A step has a <em>race</em> if another CPU acts during that step.
+ */
+final class StepGroupRemover {
+    // How finely dropGroups may divide the groups. Finer chunks take more trials.
+    private static final int FEW_CHUNKS = 8;
+    private static final int MORE_CHUNKS = 16;
+    private static final int DOWN_TO_SINGLE_GROUPS = Integer.MAX_VALUE;
+
+    /** {@link #dropRaces} divides the run into at most this many parts. */
+    private static final int MAX_PARTS_FOR_RACES = 8;
+
+    private final BestSizedRun best;
+    private final ShrinkWorkBudget budget;
+
+    StepGroupRemover(BestSizedRun best, ShrinkWorkBudget budget) {
+        this.best = best;
+        this.budget = budget;
+    }
+
+    /** Tries the edits that remove much at once: large chunks of steps, many races, or all large folios. */
+    void tryCoarseEdits() {
+        // A round of a stress run lasts until all pages are free again.
+        dropGroups(StepGroupings::byRound, MORE_CHUNKS);
+        // The steps on all addresses that get the same tags form one group.
+        dropGroups(StepGroupings::byTags, FEW_CHUNKS);
+        dropGroups(StepGroupings::byAddress, FEW_CHUNKS);
+        // All steps with the same kind of operation form one group.
+        dropGroups(StepGroupings::byKind, DOWN_TO_SINGLE_GROUPS);
+        // Like byAddress, but each new page at an address begins a new group.
+        dropGroups(StepGroupings::byPage, MORE_CHUNKS);
+        dropRaces();
+        // order() is the order of large folios, and cont() is the number of PTEs in a contpte block, or 0.
+        boolean hasLargeFoliosWithoutContpte =
+                best.bounds().order() > 0 && best.bounds().cont() == 0;
+        if (hasLargeFoliosWithoutContpte) {
+            best.offer(best.run().withFoliosAsPages());
+        }
+    }
+
+    /** Tries to drop as little as one address, page, call or step. That takes many trials. */
+    void dropSingleGroups() {
+        dropGroups(StepGroupings::byAddress, DOWN_TO_SINGLE_GROUPS);
+        dropGroups(StepGroupings::byPage, DOWN_TO_SINGLE_GROUPS);
+        dropGroups(StepGroupings::byCall, DOWN_TO_SINGLE_GROUPS);
+        dropGroups(StepGroupings::byStep, DOWN_TO_SINGLE_GROUPS);
+    }
+
+    /**
+     * Divides the steps into numbered groups, and tries to remove <em>chunks</em> of consecutive groups: each half of
+     * the groups, then each quarter, and so on. The chunks of each size are tried from the last to the first.
+     *
+     * @param grouping gives the group of each step of a run
+     * @param maxChunks stops the halving once the groups would be divided into more chunks than this
+     */
+    private void dropGroups(Function<SizedRun, int[]> grouping, int maxChunks) {
+        int[] groupOfStep = grouping.apply(best.run());
+        int groups = StepGroupings.countGroups(groupOfStep);
+        int groupsPerChunk = (groups + 1) / 2;
+        while (groupsPerChunk >= 1 && groups / groupsPerChunk <= maxChunks) {
+            int end = groups;
+            while (end > 0 && budget.hasWorkLeft()) {
+                int start = end - groupsPerChunk;
+                if (best.offer(withoutGroups(groupOfStep, start, end))) {
+                    groupOfStep = grouping.apply(best.run());
+                    groups = StepGroupings.countGroups(groupOfStep);
+                }
+                // Go on below this chunk. After a removal there may be fewer groups than "start".
+                end = Math.min(start, groups);
+            }
+            groupsPerChunk /= 2;
+        }
+    }
+
+    /** The best run without the steps of the groups from {@code start} up to, but not including, {@code end}. */
+    private SizedRun withoutGroups(int[] groupOfStep, int start, int end) {
+        List<Op> rest = new ArrayList<>();
+        for (int i = 0; i < groupOfStep.length; i++) {
+            if (groupOfStep[i] < start || groupOfStep[i] >= end) {
+                rest.add(best.ops().get(i));
+            }
+        }
+        return new SizedRun(best.bounds(), rest);
+    }
+
+    /** Takes the races out of each half of the run, then of each quarter, and of each eighth. */
+    private void dropRaces() {
+        for (int parts = 2; parts <= MAX_PARTS_FOR_RACES; parts *= 2) {
+            for (int part = 0; part < parts; part++) {
+                List<Op> ops = new ArrayList<>(best.ops());
+                int start = part * ops.size() / parts;
+                int end = (part + 1) * ops.size() / parts;
+                ops.subList(start, end).replaceAll(Raced::without);
+                best.offer(new SizedRun(best.bounds(), ops));
+            }
+        }
+    }
+}
