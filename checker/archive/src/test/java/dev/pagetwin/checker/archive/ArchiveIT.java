@@ -227,7 +227,7 @@ class ArchiveIT {
 
     @Test
     void hasEveryFileThatAPageLinksTo() throws IOException {
-        List<Path> pages = Directories.files(installed).stream()
+        List<Path> pages = Directories.filesBelow(installed).stream()
                 .filter(file -> file.toString().endsWith(".md"))
                 .toList();
         assertThat(pages).contains(installed.resolve("README.md"));

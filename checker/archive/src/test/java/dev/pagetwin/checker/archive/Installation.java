@@ -33,13 +33,13 @@ public final class Installation {
     /** Runs a script in the root directory, and returns its standard output. */
     public String sh(int expectedCode, String script) {
         Subprocess.Result result = new Subprocess("bash", "-ec", script)
-                .in(root)
-                .with("ARCHIVE", ARCHIVE.toString())
-                .with("INSTALLED", directory().toString())
-                .with("PATH", root.resolve("bin") + ":" + System.getenv("PATH"))
-                .with("HOME", root.resolve("home").toString())
-                .with("JAVA_HOME", System.getProperty("java.home"))
-                .with("PAGETWIN_KERNEL_CACHE", root.resolve("cache").toString())
+                .inDirectory(root)
+                .withEnvironment("ARCHIVE", ARCHIVE.toString())
+                .withEnvironment("INSTALLED", directory().toString())
+                .withEnvironment("PATH", root.resolve("bin") + ":" + System.getenv("PATH"))
+                .withEnvironment("HOME", root.resolve("home").toString())
+                .withEnvironment("JAVA_HOME", System.getProperty("java.home"))
+                .withEnvironment("PAGETWIN_KERNEL_CACHE", root.resolve("cache").toString())
                 .run(root, Duration.ofMinutes(10));
         assertThat(result.code()).as("%s", result).isEqualTo(expectedCode);
         return result.out();
@@ -53,7 +53,7 @@ public final class Installation {
             assertThat(directory.resolve(name))
                     .hasDigest(
                             "SHA-1",
-                            Directories.text(directory.resolve(name + ".sha1")).strip());
+                            Directories.readLatin1(directory.resolve(name + ".sha1")).strip());
         }
     }
 }

@@ -117,11 +117,11 @@ class LauncherIT {
 
     private static Subprocess.Result sh(String script) {
         return new Subprocess("bash", "-ec", script)
-                .in(root)
-                .with("JAVA_HOME", System.getProperty("java.home"))
-                .with("PAGES", PAGES)
-                .with("SLOTS", SLOTS)
-                .with("SECOND", SECOND)
+                .inDirectory(root)
+                .withEnvironment("JAVA_HOME", System.getProperty("java.home"))
+                .withEnvironment("PAGES", PAGES)
+                .withEnvironment("SLOTS", SLOTS)
+                .withEnvironment("SECOND", SECOND)
                 .run(temp, Duration.ofMinutes(10));
     }
 

@@ -130,13 +130,16 @@ final class ExploreCommand extends Command {
         try (@Nullable SearchCluster cluster = engine.connect(checkpoint)) {
             return check.run(
                     new Explorer(Options.defaults().withWorkers(threads)),
-                    // Sends the design to the workers, if there is a cluster.
                     designs.shipToCluster(cluster, compare),
-                    // Where the search runs, in words for the report.
-                    cluster == null ? Phrases.count(threads, "thread") : cluster.words(),
+                    engineDescription(cluster),
                     verbose,
                     FailureResults.fileWriter(context),
                     context);
         }
+    }
+
+    /** Says for the report where the search runs. */
+    private String engineDescription(@Nullable SearchCluster cluster) {
+        return cluster == null ? Phrases.count(threads, "thread") : cluster.words();
     }
 }

@@ -126,13 +126,13 @@ final class HuntCommand extends Command {
 
     /** Searches for each bug in turn. After Ctrl-C, the remaining bugs are reported as interrupted. */
     private RunResult huntAll(List<SeededBug> bugs, Progress reporter) {
-        CounterexampleUpdater blesser = bless ? new CounterexampleUpdater(Counterexamples.directory(), bugs) : null;
+        CounterexampleUpdater updater = bless ? new CounterexampleUpdater(Counterexamples.directory(), bugs) : null;
         List<HuntReport.Row> rows = new ArrayList<>();
         // Take the first sample, at zero steps.
         throughput.recordSample("all bugs", /* total= */ 0);
         for (SeededBug bug : bugs) {
             String label = (rows.size() + 1) + " of " + bugs.size() + ", " + bug.id();
-            HuntReport.Row row = huntBug(bug, label, blesser, reporter);
+            HuntReport.Row row = huntBug(bug, label, updater, reporter);
             // caught() is the result of the search, whether or not it has found the bug.
             boolean wasFound = row.search().counterexample() != null;
             if (!wasFound && stop().shouldStop()) {
@@ -180,9 +180,9 @@ final class HuntCommand extends Command {
      * Searches for one bug, adds its result to {@link #tests}, and returns its row of the report.
      *
      * @param label the text for the progress display
-     * @param blesser null without {@code --bless}
+     * @param updater null without {@code --bless}
      */
-    private HuntReport.Row huntBug(SeededBug bug, String label, @Nullable CounterexampleUpdater blesser, Progress reporter) {
+    private HuntReport.Row huntBug(SeededBug bug, String label, @Nullable CounterexampleUpdater updater, Progress reporter) {
         long startNanos = System.nanoTime();
         Compare comparison = compare == null ? bug.compare() : compare;
         SeededBugSearch search = new SeededBugSearch(seedOptions.seed(), stop());
@@ -201,8 +201,8 @@ final class HuntCommand extends Command {
                 fileNotes.add("written");
             }
             tests.add(resultOfFoundBug(bug, cex, file));
-            if (blesser != null) {
-                fileNotes.add(tryUpdateCommitted(blesser, bug, cex));
+            if (updater != null) {
+                fileNotes.add(tryUpdateCommitted(updater, bug, cex));
             }
         } else if (!stop().shouldStop()) {
             String reason = "not found in " + detection.stepsSearched() + " random steps in " + bug.preset();
@@ -245,7 +245,7 @@ final class HuntCommand extends Command {
     }
 
     /** Updates the bug's committed counterexample, and returns a status for the report. */
-    private String tryUpdateCommitted(CounterexampleUpdater blesser, SeededBug bug, Counterexample cex) {
+    private String tryUpdateCommitted(CounterexampleUpdater updater, SeededBug bug, Counterexample cex) {
         // UNFINISHED means that shrinking has stopped early. After Ctrl-C, such a counterexample may be far longer than
         // necessary, and must not be committed.
         boolean shrinkingWasInterrupted = cex.minimal().claim() == Minimal.Claim.UNFINISHED && stop().shouldStop();
@@ -255,7 +255,7 @@ final class HuntCommand extends Command {
         // root() is the top-level command. Its tryWrite runs the lambda, and reports the error if writing fails. The
         // status then stays "not written".
         AtomicReference<String> status = new AtomicReference<>("not written");
-        root().tryWrite(() -> status.set(blesser.update(bug, cex)));
+        root().tryWrite(() -> status.set(updater.update(bug, cex)));
         return status.get();
     }
 

@@ -20,7 +20,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin replay}. */
+/**
+ * {@code pagetwin replay}: runs the steps of counterexamples and of hand-written step files as tests. This class checks
+ * the options, and leaves the runs to {@link FileCheck}.
+ */
 @CommandLine.Command(
         name = "replay",
         header = "Run counterexamples and step files as tests.",
@@ -54,6 +57,7 @@ final class ReplayCommand extends Command {
     @Mixin
     private Reports reports = new Reports();
 
+    /** Set by {@link #call} from the inputs, and read by {@link #listsEveryTest} when the report is printed. */
     private boolean listsEveryFile;
 
     /** @throws BadInput if the options conflict, the design cannot be loaded, or the only file cannot be run */

@@ -60,13 +60,13 @@ public final class ShowOptions {
      * Serves the live page until Ctrl-C, and returns the exit code.
      *
      * @param selected the design that the options name, or null
-     * @param opening gives the first page for that design
+     * @param servedModel gives the first page for that design
      */
-    public int serve(Command command, @Nullable Design selected, Function<@Nullable Design, ServedModel> opening) {
+    public int serve(Command command, @Nullable Design selected, Function<@Nullable Design, ServedModel> servedModel) {
         command.rejectOptions("with --serve", "--html", "--itf", "--json");
         if (selected == null) {
             command.rejectOptions("without --design", "--strict");
         }
-        return StepShow.serve(command, opening.apply(selected));
+        return StepShow.serve(command, servedModel.apply(selected));
     }
 }

@@ -72,8 +72,8 @@ public final class StepShow {
      * Implements {@code show --serve}: runs the web server with which the user takes steps in a browser, until Ctrl-C.
      * Returns the exit code.
      */
-    public static int serve(Command command, ServedModel opening) {
-        try (StepServer server = StepServer.start(opening)) {
+    public static int serve(Command command, ServedModel servedModel) {
+        try (StepServer server = StepServer.start(servedModel)) {
             command.stopGracefullyOnSignal();
             command.out().println("Open " + server.address() + " in a browser. Ctrl-C stops the server.");
             command.out().flush();

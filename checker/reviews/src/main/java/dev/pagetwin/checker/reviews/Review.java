@@ -15,8 +15,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A kernel patch series with the questions that its reviewers asked, for {@link ReviewAnswerer} to check on the model. A
- * {@link Design} is the model of one version of the series. The constants of this class are the available reviews.
+ * A kernel patch series with the questions that its reviewers asked, for {@link ReviewAnswerer} to check on the model.
+ * A {@link Design} is the model of one version of the series. The constants of this class are the available reviews.
  *
  * <p>Each question names the property at risk and a preset, the small machine configuration to search. It is written in
  * one of four ways:
@@ -32,7 +32,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param name the name on the command line
  * @param postedSeries the design as posted
- * @param fixedSeries the design with its known bugs fixed; used for the remaining questions, since a search stops at a bug
+ * @param fixedSeries the design with its known bugs fixed; used for the remaining questions, since a search stops at a
+ *     bug
  * @param proposals alternatives proposed in review, checked question by question
  * @param alternatives designs expected to pass everything
  * @param concerns the questions
@@ -78,7 +79,7 @@ public record Review(
             Mte2020Design.POSTED,
             Mte2020Design.FIXED,
             /* proposals= */ List.of(),
-            /* others= */ List.of(Designs.reference()),
+            /* alternatives= */ List.of(Designs.reference()),
             List.of(
                     new Withheld("Is PG_mte_tagged set before the tags are written?", "mte-2020-flag")
                             .expectedToBreak(Mte2020Design.POSTED, "tiny-swap", Compare.STATE, "FlagAfterTags"),
@@ -105,7 +106,7 @@ public record Review(
             ContpteDesign.V2,
             ContpteDesign.MERGED,
             /* proposals= */ List.of(),
-            /* others= */ List.of(ContpteDesign.MERGED, Designs.reference()),
+            /* alternatives= */ List.of(ContpteDesign.MERGED, Designs.reference()),
             List.of(
                     passingAsPosted(
                             "Partial MADV_DONTNEED: is the block unfolded?",
@@ -200,7 +201,7 @@ public record Review(
 
     /** This review without the designs expected to pass, which take most of the time. */
     public Review withoutAlternatives() {
-        return new Review(name, postedSeries, fixedSeries, proposals, /* others= */ List.of(), concerns);
+        return new Review(name, postedSeries, fixedSeries, proposals, /* alternatives= */ List.of(), concerns);
     }
 
     /** The distinct presets that the questions use, in question order. */

@@ -246,7 +246,7 @@ public final class ReviewAnswerer {
                     design, preset, /* explored= */ 0, "the review was interrupted", /* counterexample= */ null);
         }
         ExplorationResult explored = explorer.apply(question);
-        // The steps that lead to a failure, or null if the search has found none. ExhaustiveTraceSimplifier.shortest() shrinks them.
+        // The steps that lead to a failure, or null if the search has found none.
         List<Op> failing = explored.failing();
         Counterexample cex = failing == null ? null : ExhaustiveTraceSimplifier.toCounterexample(design, explored.compare(), bug, preset, failing);
         long statesVisited = explored.outcome().distinct();

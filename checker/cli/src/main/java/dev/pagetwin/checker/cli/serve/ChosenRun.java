@@ -29,8 +29,8 @@ import java.util.List;
  * which is the implementation under test.
  *
  * <p>A step is one operation of the specification. A move ({@link Moves.Move}) is a sequence of steps, such as a whole
- * system call. {@link #takeStepFromUrl}, {@link #takeTypedLine} and {@link #take} extend this run. The methods that return a
- * {@code ChosenRun} leave it as it is and build a copy, which lets {@link NearestFailure} branch from it.
+ * system call. {@link #takeStepFromUrl}, {@link #takeTypedLine} and {@link #take} extend this run. The methods that
+ * return a {@code ChosenRun} leave it as it is and build a copy, which lets {@link NearestFailure} branch from it.
  */
 final class ChosenRun {
     /** What the command line has opened: the design and the size of the machine. */
@@ -40,9 +40,9 @@ final class ChosenRun {
     private final LiveRun run;
 
     /** Starts a run without steps. {@code compare} says how closely the design must match the specification. */
-    ChosenRun(ServedModel opening, Compare compare) {
-        this.servedModel = opening;
-        this.run = opening.boot(compare);
+    ChosenRun(ServedModel servedModel, Compare compare) {
+        this.servedModel = servedModel;
+        this.run = servedModel.boot(compare);
     }
 
     /**
@@ -73,30 +73,30 @@ final class ChosenRun {
      */
     void takeTypedLine(String line, String page) {
         requireNoFailure();
-        SelectedPage near = PageSelector.select(this, page);
+        SelectedPage selectedPage = PageSelector.select(this, page);
         if (line.equals(Finish.WORD)) {
             finishCallsInProgress();
             return;
         }
         // Null if the line is not a move.
-        Moves.Move move = servedModel.moves().parse(line, near);
+        Moves.Move move = servedModel.moves().parse(line, selectedPage);
         if (move != null) {
             move.runOn(run);
             requireWithinLimit();
             return;
         }
-        takeTypedStep(line, near);
+        takeTypedStep(line, selectedPage);
     }
 
     /** Takes a typed step, or explains why it is not possible. */
-    private void takeTypedStep(String line, SelectedPage near) {
+    private void takeTypedStep(String line, SelectedPage selectedPage) {
         // Drop the step number, if there is one.
         String step = line.replaceFirst("^\\d+ ", "");
         List<String> arguments = Ops.kindOf(parseStep(step)).args().stream()
                 .map(OpKind.Arg::name)
                 .toList();
         // If the user has omitted the process or the address, take it from the selected page.
-        Op op = parseStep(near.appendDefaultArguments(step, arguments, /* defaultable= */ "mm", "va"));
+        Op op = parseStep(selectedPage.appendDefaultArguments(step, arguments, /* defaultable= */ "mm", "va"));
         // The guard is the step's precondition. It returns null if the step is possible.
         Rejection reason = op.guard(run.machine());
         if (reason != null) {

@@ -51,11 +51,11 @@ public interface Moves {
      * @throws BadInput if the line names a move, but is malformed
      */
     @Nullable
-    Move parse(String line, SelectedPage near);
+    Move parse(String line, SelectedPage selectedPage);
 
     /** The moves that the page offers for a process, possible or not. The most usual of each name comes first. */
-    List<Move> movesToOffer(MmId mm, SelectedPage near);
+    List<Move> movesToOffer(MmId mm, SelectedPage selectedPage);
 
-    /** The moves that the search tries in the state of {@code near}, possible or not. */
-    List<Move> movesToSearch(SelectedPage near);
+    /** The moves that the search tries in the state of {@code selectedPage}, possible or not. */
+    List<Move> movesToSearch(SelectedPage selectedPage);
 }

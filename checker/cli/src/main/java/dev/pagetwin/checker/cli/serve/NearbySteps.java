@@ -67,8 +67,8 @@ final class NearbySteps {
     }
 
     /**
-     * The values to try for an argument, the most usual first. These are the {@link #preferredValues} values that are legal
-     * on this machine, and null if the argument is optional.
+     * The values to try for an argument, the most usual first. These are the {@link #preferredValues} values that are
+     * legal on this machine, and null if the argument is optional.
      */
     private List<@Nullable Object> valuesOf(OpKind.Arg arg) {
         List<@Nullable Object> legalValues = arg.domain(machine.bounds());

@@ -26,8 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Go on with sequences of three and more, until the budget is spent.
  * </ol>
  *
- * <p>Each run is also tried with the cleanup appended ({@link ChosenRun#withCleanup}), which reads every page back and so
- * exposes hidden damage. A run is extended only if it reaches a new state of the specification.
+ * <p>Each run is also tried with the cleanup appended ({@link ChosenRun#withCleanup}), which reads every page back and
+ * so exposes hidden damage. A run is extended only if it reaches a new state of the specification.
  *
  * @param failingRun the run up to the failure, or null if there was none
  * @param message what was found, or how far the search has looked
@@ -45,21 +45,21 @@ record NearestFailure(@Nullable ChosenRun failingRun, String message) {
      * @throws BadInput if the run has failed already
      */
     static NearestFailure search(
-            ChosenRun run, SelectedPage near, long mostEntries, Consumer<String> progress, Stop stop) {
+            ChosenRun run, SelectedPage selectedPage, long budget, Consumer<String> progress, Stop stop) {
         run.requireNoFailure();
         Moves moves = run.servedModel().moves();
-        long maxRuns = mostEntries / ModelSize.stateEntries(run.servedModel().bounds());
-        Search search = new Search(moves, near, maxRuns, progress, stop);
+        long maxRuns = budget / ModelSize.stateEntries(run.servedModel().bounds());
+        Search search = new Search(moves, selectedPage, maxRuns, progress, stop);
         ChosenRun failed = search.findShortestFailure(run);
         if (failed == null) {
-            String addresses = near.nearbyAddresses().stream().map(Va::symbol).collect(Collectors.joining(", "));
+            String addresses = selectedPage.nearbyAddresses().stream().map(Va::symbol).collect(Collectors.joining(", "));
             String message = search.describeProgress() + ", with the " + moves.noun() + "s at " + addresses
                     + ". Of the runs that leave the specification in one state, only the first went on.";
-            return new NearestFailure(/* failed= */ null, message);
+            return new NearestFailure(/* failingRun= */ null, message);
         }
         return new NearestFailure(
                 failed,
-                "Near " + near.name() + ", the nearest failure from step "
+                "Near " + selectedPage.name() + ", the nearest failure from step "
                         + run.ops().size() + " is at step " + failed.ops().size() + ".");
     }
 
@@ -82,9 +82,9 @@ record NearestFailure(@Nullable ChosenRun failingRun, String message) {
         /** Describes the stages that are complete, as the end of the sentence "No failure ...". */
         private String searchedSoFar = "in the first runs";
 
-        Search(Moves moves, SelectedPage near, long maxRuns, Consumer<String> progress, Stop stop) {
+        Search(Moves moves, SelectedPage selectedPage, long maxRuns, Consumer<String> progress, Stop stop) {
             this.moves = moves;
-            this.selectedPage = near;
+            this.selectedPage = selectedPage;
             this.maxRuns = maxRuns;
             this.progress = progress;
             this.stop = stop;

@@ -77,20 +77,20 @@ final class NextSteps {
 
     private NextSteps() {}
 
-    static NextSteps buildMenu(ChosenRun run, SelectedPage near) {
+    static NextSteps buildMenu(ChosenRun run, SelectedPage selectedPage) {
         Moves moves = run.servedModel().moves();
         NextSteps next = new NextSteps();
-        Machine machine = near.machine();
+        Machine machine = selectedPage.machine();
         List<MmId> processes = new ArrayList<>(machine.mms().keys());
         // The process of the selected page comes first, since false sorts before true.
-        processes.sort(Comparator.comparing(mm -> !mm.equals(near.mm())));
+        processes.sort(Comparator.comparing(mm -> !mm.equals(selectedPage.mm())));
         // Create these groups now, so that they come first in the menu.
         Stream.of(RECLAIM, SWAP, MIGRATION).forEach(next::groupOf);
         for (MmId mm : processes) {
             next.groupOf(processActor(mm));
-            next.addMoves(moves.movesToOffer(mm, near), mm, machine);
+            next.addMoves(moves.movesToOffer(mm, selectedPage), mm, machine);
         }
-        for (Op op : new NearbySteps(near).list()) {
+        for (Op op : new NearbySteps(selectedPage).list()) {
             // A move and a step may have the same name. The line for the step then starts with the step number.
             boolean isAmbiguous = next.moveNames.contains(Ops.kindOf(op).name());
             String numberPrefix = isAmbiguous ? run.ops().size() + 1 + " " : "";

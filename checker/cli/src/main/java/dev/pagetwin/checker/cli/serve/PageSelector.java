@@ -58,7 +58,6 @@ final class PageSelector {
     /** Guesses which page a failure concerns. The clues are tried from the strongest to the weakest. */
     private static SelectedPage pageOfFailure(ChosenRun run) {
         RecordedRun recording = run.recording();
-        // A RecordedRun.Frame is the snapshot after one step, not a page frame.
         RecordedRun.StepSnapshot end = recording.snapshotAfter(recording.lastStep());
         int previousStep = Math.max(recording.firstStep(), end.step() - 1);
         Machine before = recording.snapshotAfter(previousStep).spec().machine();

@@ -47,8 +47,8 @@ public record SelectedPage(Machine machine, MmId mm, Va va) {
 
     /**
      * Appends default values, such as {@code mm=A va=v0}, for the arguments that the user has omitted from a typed
-     * command. The defaults are the selected process and address, the {@link #nextChild} for a fork, and the {@link #unmappedAddress}
-     * as the target ({@code to}) of mremap.
+     * command. The defaults are the selected process and address, the {@link #nextChild} for a fork, and the
+     * {@link #unmappedAddress} as the target ({@code to}) of mremap.
      *
      * @param accepted the names of the arguments that the typed command takes
      * @param defaultable the arguments to fill in, from among {@code mm}, {@code va}, {@code child} and {@code to}
@@ -91,7 +91,7 @@ public record SelectedPage(Machine machine, MmId mm, Va va) {
         return va;
     }
 
-    /** The near addresses: first the selected one, then its folio's start, a {@link #unmappedAddress}, and some neighbours. */
+    /** The selected address, then its folio's start, an {@link #unmappedAddress}, and some neighbours. */
     public List<Va> nearbyAddresses() {
         Set<Va> addresses = new LinkedHashSet<>(List.of(va, folioStart(), unmappedAddress()));
         if (machine.bounds().vas() <= FEW_ADDRESSES) {

@@ -145,7 +145,7 @@ public record ServedModel(
     /**
      * Returns a copy with a larger machine. A counterexample has the smallest machine on which it fails, which leaves
      * the user no room for further steps such as a fork. The copy has room for one more process and one more folio.
-     * Returns this opening unchanged if the larger machine does not suit the design, or if the steps would run
+     * Returns this object unchanged if the larger machine does not suit the design, or if the steps would run
      * differently on it.
      */
     private ServedModel enlarged() {

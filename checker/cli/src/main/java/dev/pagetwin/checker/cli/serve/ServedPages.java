@@ -43,18 +43,18 @@ final class ServedPages {
     }
 
     /** What can follow the run. */
-    static String nextStepsFragment(ChosenRun run, SelectedPage near, StepQuery query) {
+    static String nextStepsFragment(ChosenRun run, SelectedPage selectedPage, StepQuery query) {
         Map<String, Object> model = new HashMap<>();
         model.put("failed", run.hasFailed());
-        model.put("page", near.name());
+        model.put("page", selectedPage.name());
         model.put(
                 "pages",
                 SelectedPage.allPages(run.machine()).stream()
-                        .map(page -> new PageChoice(page.name(), page.name().equals(near.name())))
+                        .map(page -> new PageChoice(page.name(), page.name().equals(selectedPage.name())))
                         .toList());
         model.put("unfinished", String.join(", ", Finishing.unfinished(run.machine())));
         if (!run.hasFailed()) {
-            model.put("next", NextSteps.buildMenu(run, near));
+            model.put("next", NextSteps.buildMenu(run, selectedPage));
             ChosenRun ended = run.withCleanup();
             model.put(
                     "failingCleanup",

@@ -45,8 +45,8 @@ final class StepEndpoints {
     /** Allows only one {@link #search} for a failure at a time. */
     private final Semaphore searchPermit = new Semaphore(1);
 
-    StepEndpoints(ServedModel opening) {
-        this.servedModel = opening;
+    StepEndpoints(ServedModel servedModel) {
+        this.servedModel = servedModel;
     }
 
     /** Answers a request, or sends the error that prevents it as plain text. */
@@ -73,8 +73,8 @@ final class StepEndpoints {
      * <ul>
      *   <li>the empty name is the main web page;
      *   <li>{@code next} is the HTML fragment with the possible next steps;
-     *   <li>{@code take} adds what the user has typed or clicked ({@code query.line()}) to the run, and redirects to
-     *       the URL of the longer run;
+     * <li>{@code take} adds what the user has typed or clicked ({@code query.typedLine()}) to the run, and redirects to
+     * the URL of the longer run;
      *   <li>{@code search} looks for further steps that make the run fail;
      *   <li>{@code download} is the run as a file.
      * </ul>
@@ -152,7 +152,7 @@ final class StepEndpoints {
      */
     private void search(HttpExchange exchange, StepQuery query) throws IOException {
         ChosenRun run = replay(query);
-        SelectedPage near = PageSelector.select(run, query.selectedPageName());
+        SelectedPage selectedPage = PageSelector.select(run, query.selectedPageName());
         if (!acquireSearchPermit()) {
             send(exchange, HTTP_UNAVAILABLE, PLAIN_TEXT, "another search is running; cancel it first");
             return;
@@ -162,7 +162,7 @@ final class StepEndpoints {
             sendHeaders(exchange, HTTP_OK, PLAIN_TEXT, /* length= */ 0);
             NearestFailure nearest = NearestFailure.search(
                     run,
-                    near,
+                    selectedPage,
                     /* budget= */ NearestFailure.DEFAULT_BUDGET,
                     text -> lines.println("progress " + text),
                     /* stop= */ lines::checkError);

@@ -74,20 +74,20 @@ final class StepMoves implements Moves {
     }
 
     @Override
-    public @Nullable Move parse(String line, SelectedPage near) {
+    public @Nullable Move parse(String line, SelectedPage selectedPage) {
         return null;
     }
 
     @Override
-    public List<Move> movesToOffer(MmId mm, SelectedPage near) {
+    public List<Move> movesToOffer(MmId mm, SelectedPage selectedPage) {
         return List.of();
     }
 
     @Override
-    public List<Move> movesToSearch(SelectedPage near) {
+    public List<Move> movesToSearch(SelectedPage selectedPage) {
         List<Move> moves = new ArrayList<>();
-        for (Op op : new NearbySteps(near).list()) {
-            if (op.guard(near.machine()) == null) {
+        for (Op op : new NearbySteps(selectedPage).list()) {
+            if (op.guard(selectedPage.machine()) == null) {
                 moves.add(new CompletedStep(op));
             }
         }

@@ -59,8 +59,8 @@ final class StepQuery {
     }
 
     /** Starts a run that has no steps yet, in the comparison mode that the query asks for. */
-    ChosenRun boot(ServedModel opening) {
-        return new ChosenRun(opening, values.containsKey("progress") ? Compare.PROGRESS : opening.compare());
+    ChosenRun boot(ServedModel servedModel) {
+        return new ChosenRun(servedModel, values.containsKey("progress") ? Compare.PROGRESS : servedModel.compare());
     }
 
     /**

@@ -26,7 +26,10 @@ final class CheckedSizes {
                 .split("\n")) {
             if (line.endsWith("\texhausted")) {
                 String[] fields = line.split("\t");
-                exhausted.add(new Exhausted(Presets.get(fields[0]), fields[1], Long.parseLong(fields[2])));
+                Preset preset = Presets.get(fields[0]);
+                String bounds = fields[1];
+                long states = Long.parseLong(fields[2]);
+                exhausted.add(new Exhausted(preset, bounds, states));
             }
         }
     }

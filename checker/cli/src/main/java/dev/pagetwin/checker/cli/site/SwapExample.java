@@ -39,7 +39,7 @@ final class SwapExample {
     private static final Pfn PAGE = Pfn.of(0);
 
     private static final List<Op> STEPS = List.of(
-            new Mmap(A, VA, 1, Prot.RW, /* mte= */ true),
+            new Mmap(A, VA, /* len= */ 1, Prot.RW, /* mte= */ true),
             new Fault(A, VA, /* write= */ true, PAGE),
             new Stg(A, VA, /* granule= */ 0, /* tag= */ 1),
             new Reclaim.AddToSwap(PAGE, SlotId.of(0)),
@@ -76,10 +76,8 @@ final class SwapExample {
             List<DiagramState> before = columns(Projection.of(run.recording(), step - 1));
             List<DiagramState> after = columns(Projection.of(run.recording(), step));
             for (int i = 0; i < after.size(); i++) {
-                row.add(
-                        step == 1 || before.get(i) != after.get(i)
-                                ? after.get(i).label()
-                                : "");
+                boolean isShown = step == 1 || before.get(i) != after.get(i);
+                row.add(isShown ? after.get(i).label() : "");
             }
             table.rows().add(row);
         }

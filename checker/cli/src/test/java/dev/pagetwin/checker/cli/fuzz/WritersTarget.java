@@ -52,9 +52,9 @@ public final class WritersTarget implements FuzzTarget {
         }
         tests.add(TestResult.of(firstHalf, Verdict.FAIL, other)
                 .withLocation(new TestResult.Location(file, 1, firstHalf, List.of())));
-        WellFormed.xml(JunitXml.of(firstHalf, tests));
+        WellFormed.xml(JunitXml.render(firstHalf, tests));
         WellFormed.json(Json.text(Sarif.of("pagetwin replay", tests)));
-        WellFormed.json(Templates.data(List.of(firstHalf, other)));
+        WellFormed.json(Templates.jsonForScript(List.of(firstHalf, other)));
         WellFormed.xml(new Svg(10, 10, firstHalf)
                 .rect("node", 1, 1, 2, 2, text)
                 .text("", 1, 1, "start", other)

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * @param isBeingRecorded whether this run creates the baseline, and so accepts every failure
  */
 public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
-    public static final Baseline NONE = new Baseline(Set.of(), /* recording= */ false);
+    public static final Baseline NONE = new Baseline(Set.of(), /* isBeingRecorded= */ false);
 
     private static final Pattern CONFLICT_MARKER = Pattern.compile("(<{7,}|={7,}|>{7,}|\\|{7,})( .*)?");
 
@@ -39,7 +39,7 @@ public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
      */
     public static Baseline read(Path file, UnaryOperator<String> check) {
         if (!Files.exists(file)) {
-            return new Baseline(Set.of(), /* recording= */ true);
+            return new Baseline(Set.of(), /* isBeingRecorded= */ true);
         }
         Set<String> signatures = new HashSet<>();
         List<String> lines = linesOf(file);
@@ -59,7 +59,7 @@ public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
                 throw new BadInput(where + e.getMessage());
             }
         }
-        return new Baseline(signatures, /* recording= */ false);
+        return new Baseline(signatures, /* isBeingRecorded= */ false);
     }
 
     private static List<String> linesOf(Path file) {

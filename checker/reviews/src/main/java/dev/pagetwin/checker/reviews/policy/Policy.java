@@ -19,7 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * hooking the model kernel's page allocator. Before a page can be tagged, any data in its tag storage must be migrated
  * away. A good policy makes such migrations rare.
  *
- * <p>To use a policy, boot one model kernel with {@link #kernelCode}, and then call {@link #chooseFrame} before each allocation.
+ * <p>To use a policy, boot one model kernel with {@link #kernelCode}, and then call {@link #chooseFrame} before each
+ * allocation.
  */
 abstract class Policy {
 
@@ -42,7 +43,7 @@ abstract class Policy {
      */
     public record Choice(@PfnNo int frame, int framesScanned) {
         /** A failed allocation that has scanned no frame. */
-        static final Choice REFUSED = new Choice(Ids.NO_PFN, /* looked= */ 0);
+        static final Choice REFUSED = new Choice(Ids.NO_PFN, /* framesScanned= */ 0);
 
         /** Whether the allocation failed. */
         public boolean isRefused() {

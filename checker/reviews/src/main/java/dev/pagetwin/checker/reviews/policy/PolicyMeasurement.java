@@ -7,22 +7,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Measurements of one allocation policy on one workload. Fractions are averaged over all steps.
  *
  * @param policy the policy's name
- * @param description its description
- * @param isExpectedToFail whether it is known to violate the specification
+ * @param description the policy's description
+ * @param isExpectedToFail whether the policy is known to violate the specification
  * @param steps steps checked against the specification
  * @param idleFraction the fraction of tag storage holding neither tags nor data
- * @param unavailableFraction the fraction that was idle and unavailable for data
- * @param dataFraction the fraction holding data
+ * @param unavailableFraction the fraction of tag storage that was idle and unavailable for data
+ * @param dataFraction the fraction of tag storage holding data
  * @param migratedPages pages migrated to free or obtain tag storage
  * @param taggedPages pages allocated in a PROT_MTE VMA, or present when their VMA became PROT_MTE
  * @param taggedAllocations allocations for PROT_MTE VMAs
- * @param failedTaggedAllocations how many of those failed
+ * @param failedTaggedAllocations how many of the tagged allocations failed
  * @param untaggedAllocations allocations for other VMAs
- * @param failedUntaggedAllocations how many of those failed
+ * @param failedUntaggedAllocations how many of the untagged allocations failed
  * @param maxFramesScanned the most free frames scanned by one allocation
  * @param maxClaimAttempts the most attempts to claim one block; 0 if no fault claimed one
  * @param storageFaults faults on PTEs waiting for tag storage
- * @param signals how many of those raised a signal
+ * @param signals how many of the storage faults raised a signal
  * @param divergence the divergence from the specification, if any; it invalidates the measurements
  * @param divergingStep the diverging step
  */

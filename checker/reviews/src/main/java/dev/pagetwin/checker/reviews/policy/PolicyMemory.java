@@ -131,7 +131,7 @@ final class PolicyMemory {
             for (int i = 0; i < list.size(); i++) {
                 @PfnNo int frame = Ids.pfn(list.at(i));
                 if (isAvailable(frame) && filter.fits(frame)) {
-                    return new Choice(frame, /* looked= */ 1);
+                    return new Choice(frame, /* framesScanned= */ 1);
                 }
             }
         }

@@ -13,9 +13,9 @@ public enum Workload {
     SERVICES(
             "few secure services, half tagged from boot: the first and the last to begin",
             /* fill= */ 1.00,
-            /* discards= */ 20,
-            /* pins= */ 4,
-            /* exits= */ 0) {
+            /* discardPercent= */ 20,
+            /* pinPercent= */ 4,
+            /* exitPercent= */ 0) {
         @Override
         double taggedFraction(int program, double time) {
             return program == 0 || program == WorkloadSize.PROGRAMS - 1 ? 0.5 : 0;
@@ -25,9 +25,9 @@ public enum Workload {
     ADOPTION(
             "gradual adoption: one program after the other asks for PROT_MTE",
             /* fill= */ 1.00,
-            /* discards= */ 20,
-            /* pins= */ 4,
-            /* exits= */ 0) {
+            /* discardPercent= */ 20,
+            /* pinPercent= */ 4,
+            /* exitPercent= */ 0) {
         @Override
         double taggedFraction(int program, double time) {
             // The programs adopt MTE at equal intervals: the first after 1/8 of the run, the second after 2/8.
@@ -36,7 +36,7 @@ public enum Workload {
         }
     },
     /** All pages are tagged, and the working sets fill all taggable memory. */
-    EVERYTHING("everything tagged", /* fill= */ 1.00, /* discards= */ 20, /* pins= */ 4, /* exits= */ 0) {
+    EVERYTHING("everything tagged", /* fill= */ 1.00, /* discardPercent= */ 20, /* pinPercent= */ 4, /* exitPercent= */ 0) {
         @Override
         double taggedFraction(int program, double time) {
             return 1;
@@ -46,9 +46,9 @@ public enum Workload {
     CHURN(
             "heavy churn: one program in four half tagged, short lives, memory runs short",
             /* fill= */ 1.10,
-            /* discards= */ 20,
-            /* pins= */ 6,
-            /* exits= */ 6) {
+            /* discardPercent= */ 20,
+            /* pinPercent= */ 6,
+            /* exitPercent= */ 6) {
         @Override
         double taggedFraction(int program, double time) {
             return program % 4 == 0 ? 0.5 : 0;
@@ -64,12 +64,12 @@ public enum Workload {
     private final int pinPercent;
     private final int exitPercent;
 
-    Workload(String description, double fill, int discards, int pins, int exits) {
+    Workload(String description, double fill, int discardPercent, int pinPercent, int exitPercent) {
         this.description = description;
         this.fill = fill;
-        this.discardPercent = discards;
-        this.pinPercent = pins;
-        this.exitPercent = exits;
+        this.discardPercent = discardPercent;
+        this.pinPercent = pinPercent;
+        this.exitPercent = exitPercent;
     }
 
     /** The name in options and reports. */

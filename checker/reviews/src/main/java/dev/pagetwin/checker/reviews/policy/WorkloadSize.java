@@ -16,7 +16,8 @@ import java.util.List;
  */
 public record WorkloadSize(int dataPages, int ratio, int pagesPerBlock, int ticks) {
     /** The default; it runs in tens of seconds. */
-    public static final WorkloadSize DEFAULT = new WorkloadSize(128, 8, 1, 150);
+    public static final WorkloadSize DEFAULT =
+            new WorkloadSize(/* dataPages= */ 128, /* ratio= */ 8, /* pagesPerBlock= */ 1, /* ticks= */ 150);
 
     /** The number of processes, excluding their parent, which maps no memory. */
     public static final int PROGRAMS = 8;
@@ -60,7 +61,7 @@ public record WorkloadSize(int dataPages, int ratio, int pagesPerBlock, int tick
     /** The model's dimensions for this size. */
     public Bounds bounds(Claim claim) {
         // The data pages start at PFN 0, and the tag storage follows them.
-        Region region = new Region(0, dataPages, dataPages, tagPages(), pagesPerBlock, ratio);
+        Region region = new Region(/* memStart= */ 0, dataPages, dataPages, tagPages(), pagesPerBlock, ratio);
         return new Bounds(
                         PROGRAMS + 1,
                         vmaPages(),

@@ -47,7 +47,7 @@ class LinuxArchiveIT {
                 FakeLinux.patch("mm: warn", "mmap", FakeLinux.seed("warning new_bug on mlock")));
         archive = new Installation(root);
         installed = archive.directory();
-        if (Subprocess.onPath("git") != null) {
+        if (Subprocess.findOnPath("git") != null) {
             commitTheSeries();
         }
     }
