@@ -16,7 +16,7 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
 import dev.pagetwin.checker.model.check.Explorer;
 import dev.pagetwin.checker.model.check.FailureResults;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -69,7 +69,7 @@ final class ExploreCommand extends Command {
             paramLabel = "N",
             converter = Converters.Count.class,
             description = "Maximum number of steps. Default: unlimited.")
-    private int depth = Question.ANY;
+    private int depth = ExplorationSettings.NO_DEPTH_LIMIT;
 
     @Option(
             names = "--threads",

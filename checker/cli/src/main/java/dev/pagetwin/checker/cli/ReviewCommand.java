@@ -12,7 +12,7 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.check.Explorer;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.reviews.ReviewAnswerer;
@@ -243,12 +243,12 @@ final class ReviewCommand extends Command {
     }
 
     /** Answers a question by exhaustive search. */
-    private ExplorationResult explore(Question question, Progress reporter) {
+    private ExplorationResult explore(ExplorationSettings question, Progress reporter) {
         String presetName = question.preset().name();
         Options options = Options.defaults()
                 .withStop(stop())
                 .withObserver(progress -> Explorer.showProgress(presetName, progress, reporter));
-        return Exploration.of(question, options);
+        return Exploration.run(question, options);
     }
 
     /** Writes the answer's counterexample, if it has one and {@code --out} is given. */

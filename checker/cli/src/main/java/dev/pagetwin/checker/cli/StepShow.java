@@ -130,7 +130,7 @@ public final class StepShow {
      */
     private void showStepFile(CexFiles.Input input, String name, Design design, Compare compare) {
         // Run the file's steps on the specification and on the design.
-        TakenSteps taken = TakenSteps.of(input.name(), input.bytes(), design, compare);
+        TakenSteps taken = TakenSteps.parseAndRun(input.name(), input.bytes(), design, compare);
         LiveRun run = taken.run();
         Bounds bounds = run.machine().bounds();
         Run runBeforeCleanup = run.recorded();

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.explore.Exploration;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
@@ -67,8 +67,8 @@ class UserDesignTest {
 
     private static @Nullable List<Op> failing(Class<?> type) throws DesignException, IOException {
         Preset preset = Objects.requireNonNull(Presets.named("tiny-swap-in-free"));
-        Question question = Question.all(preset, UserDesign.of(type), /* symmetry= */ false);
-        return Exploration.of(question, Options.defaults()).failing();
+        ExplorationSettings question = ExplorationSettings.wholePreset(preset, UserDesign.of(type), /* symmetry= */ false);
+        return Exploration.run(question, Options.defaults()).failingSteps();
     }
 
     @Test

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.Limit;
@@ -34,8 +34,8 @@ class CacheMaintenanceTest {
     }
 
     private static ExplorationResult explore(Design design) throws IOException {
-        return Exploration.of(
-                Question.all(PRESET, design, /* symmetry= */ true).comparing(Compare.REFINEMENT), Options.defaults());
+        return Exploration.run(
+                ExplorationSettings.wholePreset(PRESET, design, /* symmetry= */ true).withCompare(Compare.REFINEMENT), Options.defaults());
     }
 
     private static RandomSearch.Found search(Design design, int steps) {
@@ -68,7 +68,7 @@ class CacheMaintenanceTest {
                                 PRESET.bounds(),
                                 design,
                                 Compare.REFINEMENT,
-                                explore(design).failing())
+                                explore(design).failingSteps())
                         .divergence()
                         .broken())
                 .containsExactly(PROMISE);

@@ -12,7 +12,7 @@ import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.Limit;
@@ -47,16 +47,16 @@ class ErrorPathsAndLocksTest {
 
     private static ExplorationResult explore(Design design, String preset, boolean symmetry) {
         Preset fitting = DesignPresets.forExhaustiveSearch(Presets.get(preset), design);
-        return Exploration.of(
-                Question.all(fitting, design, symmetry).comparing(Compare.REFINEMENT), Options.defaults());
+        return Exploration.run(
+                ExplorationSettings.wholePreset(fitting, design, symmetry).withCompare(Compare.REFINEMENT), Options.defaults());
     }
 
     private static Divergence replayed(ExplorationResult result) {
         return Run.of(
-                        result.question().preset().bounds(),
-                        result.question().design(),
+                        result.settings().preset().bounds(),
+                        result.settings().design(),
                         Compare.REFINEMENT,
-                        result.failing())
+                        result.failingSteps())
                 .failure();
     }
 
@@ -86,7 +86,7 @@ class ErrorPathsAndLocksTest {
     void bothSearchesPassACorrectDesign(String name) throws Exception {
         Design design = design(name);
         assertThat(search(design, 5_000)).isNull();
-        assertThat(explore(design, "swap+zap", /* symmetry= */ false).failing()).isNull();
+        assertThat(explore(design, "swap+zap", /* symmetry= */ false).failingSteps()).isNull();
     }
 
     @Test
@@ -104,7 +104,7 @@ class ErrorPathsAndLocksTest {
         Design design = design("RetryForgetsTags");
         ExplorationResult result = explore(design, "swap", /* symmetry= */ false);
         Counterexample cex = ExhaustiveTraceSimplifier.toCounterexample(
-                design, Compare.REFINEMENT, null, result.question().preset(), result.failing());
+                design, Compare.REFINEMENT, null, result.settings().preset(), result.failingSteps());
         assertThat(Counterexamples.print(cex)).contains("tagalloc=fails-at-2");
     }
 

@@ -16,7 +16,7 @@ import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.Limit;
@@ -65,11 +65,11 @@ class HardwareTest {
 
     private static Counterexample explore(Design design, List<Preset> presets) {
         for (Preset preset : DesignPresets.onEachCpu(presets, design)) {
-            ExplorationResult result = Exploration.of(
-                    Question.all(preset, design, /* symmetry= */ false).comparing(Compare.REFINEMENT),
+            ExplorationResult result = Exploration.run(
+                    ExplorationSettings.wholePreset(preset, design, /* symmetry= */ false).withCompare(Compare.REFINEMENT),
                     Options.defaults());
             if (!result.isExhausted()) {
-                return ExhaustiveTraceSimplifier.toCounterexample(design, Compare.REFINEMENT, null, preset, result.failing());
+                return ExhaustiveTraceSimplifier.toCounterexample(design, Compare.REFINEMENT, null, preset, result.failingSteps());
             }
         }
         return null;

@@ -16,7 +16,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.Limit;
@@ -51,8 +51,8 @@ class RefinementOfDesignsTest {
 
     private static ExplorationResult explore(Design design, String preset, Compare compare) throws IOException {
         Preset fitting = DesignPresets.forExhaustiveSearch(Presets.get(preset), design);
-        return Exploration.of(
-                Question.all(fitting, design, /* symmetry= */ false).comparing(compare), Options.defaults());
+        return Exploration.run(
+                ExplorationSettings.wholePreset(fitting, design, /* symmetry= */ false).withCompare(compare), Options.defaults());
     }
 
     private static RandomSearch searchOf(Design design, Preset preset, Compare compare) {
@@ -108,7 +108,7 @@ class RefinementOfDesignsTest {
         assertThat(search(design, preset, Compare.REFINEMENT, 100_000).broken()).isNotEmpty();
         ExplorationResult explored = explore(design, preset, Compare.REFINEMENT);
         Counterexample found = ExhaustiveTraceSimplifier.toCounterexample(
-                design, Compare.REFINEMENT, null, explored.question().preset(), explored.failing());
+                design, Compare.REFINEMENT, null, explored.settings().preset(), explored.failingSteps());
         Counterexample read = Counterexamples.parse("found.cex", Counterexamples.print(found));
         assertThat(TargetReplay.of(read, design, read.compare()).divergence().broken())
                 .contains(promise);

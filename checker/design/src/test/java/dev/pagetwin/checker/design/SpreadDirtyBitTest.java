@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -43,14 +43,14 @@ class SpreadDirtyBitTest {
     private static final Va VA_1 = Va.of(1);
 
     private static ExplorationResult explore(Design design) {
-        return Exploration.of(
-                Question.all(PRESET, design, /* symmetry= */ false).comparing(Compare.REFINEMENT), Options.defaults());
+        return Exploration.run(
+                ExplorationSettings.wholePreset(PRESET, design, /* symmetry= */ false).withCompare(Compare.REFINEMENT), Options.defaults());
     }
 
     /** The properties that a design breaks, in a run that ends with a race. */
     private static List<String> brokenInARace(Class<? extends DesignHooks> hooks) throws DesignException {
         Design design = UserDesign.of(hooks, List.of());
-        List<Op> failing = explore(design).failing();
+        List<Op> failing = explore(design).failingSteps();
         assertThat(failing).last().isInstanceOf(Raced.class);
         return Run.of(PRESET.bounds(), design, Compare.REFINEMENT, failing)
                 .failure()
@@ -60,7 +60,7 @@ class SpreadDirtyBitTest {
     @Test
     void anUnfoldInPlaceMaySpreadTheBit() throws DesignException {
         ExplorationResult result = explore(UserDesign.of(UnfoldsInPlace.class, List.of()));
-        assertThat(result.failing()).isNull();
+        assertThat(result.failingSteps()).isNull();
         assertThat(result.isExhausted()).isTrue();
     }
 
@@ -71,9 +71,9 @@ class SpreadDirtyBitTest {
             Design design = UserDesign.of(hooks, List.of());
             ExplorationResult full = explore(design);
 
-            ExplorationResult trusting = Exploration.of(full.question().trusting(true), Options.defaults());
+            ExplorationResult trusting = Exploration.run(full.settings().withTrustInSpecification(true), Options.defaults());
 
-            assertThat(trusting.failing()).isEqualTo(full.failing());
+            assertThat(trusting.failingSteps()).isEqualTo(full.failingSteps());
             assertThat(trusting.outcome().distinct()).isEqualTo(full.outcome().distinct());
         }
     }

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explain.SeededBugSearch;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -43,7 +43,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A {@link SeededBug} describes a known bug: the design that has it, the preset in which it shows, and how to
  * recognise it. A <em>counterexample</em> is a sequence of steps that ends in a <em>divergence</em>, a failed check of
- * the design against the specification. Despite its name, the class {@link Question} is not a reviewer's question. It
+ * the design against the specification. Despite its name, the class {@link ExplorationSettings} is not a reviewer's question. It
  * holds the parameters of one exhaustive search.
  */
 public final class ReviewAnswerer {
@@ -52,7 +52,7 @@ public final class ReviewAnswerer {
     /** The budget of a random search for one bug. */
     private static final long RANDOM_STEPS = 5_000_000;
 
-    private final Function<Question, ExplorationResult> explorer;
+    private final Function<ExplorationSettings, ExplorationResult> explorer;
     private final Stop stop;
     private final Map<DesignInPreset, Answer> answersByDesignAndPreset = new HashMap<>();
 
@@ -62,7 +62,7 @@ public final class ReviewAnswerer {
      * @param explorer runs an exhaustive search
      * @param stop cancels random searches; the remaining answers are inconclusive
      */
-    public ReviewAnswerer(Function<Question, ExplorationResult> explorer, Stop stop) {
+    public ReviewAnswerer(Function<ExplorationSettings, ExplorationResult> explorer, Stop stop) {
         this.explorer = explorer;
         this.stop = stop;
     }
@@ -183,8 +183,8 @@ public final class ReviewAnswerer {
         if (bug.compare() == Compare.RESULTS) {
             return searchAtRandom(bug);
         }
-        Question forThisBugOnly = searchParameters(bug.design(), bug.preset())
-                .comparing(bug.compare())
+        ExplorationSettings forThisBugOnly = searchParameters(bug.design(), bug.preset())
+                .withCompare(bug.compare())
                 .onlyMatching(bug::shownBy);
         return searchExhaustively(forThisBugOnly, bug);
     }
@@ -228,14 +228,14 @@ public final class ReviewAnswerer {
     }
 
     /** The parameters of an exhaustive search of a design in the preset of this name. */
-    private static Question searchParameters(Design design, String name) {
+    private static ExplorationSettings searchParameters(Design design, String name) {
         // fitting() adapts the preset to the design. The last argument lets the search treat states as equal if they
         // differ only in their numbering (symmetry reduction). That is valid if the design saves tags by swap slot.
-        return Question.all(DesignPresets.withProfileOfDesign(Presets.get(name), design), design, design.savesTagsBySlot());
+        return ExplorationSettings.wholePreset(DesignPresets.withProfileOfDesign(Presets.get(name), design), design, design.savesTagsBySlot());
     }
 
     /** Runs a search, and turns its failure, if any, into a counterexample for the given bug. */
-    private Answer searchExhaustively(Question question, @Nullable SeededBug bug) {
+    private Answer searchExhaustively(ExplorationSettings question, @Nullable SeededBug bug) {
         Preset preset = question.preset();
         Design design = question.design();
         if (design == null) {
@@ -247,8 +247,8 @@ public final class ReviewAnswerer {
         }
         ExplorationResult explored = explorer.apply(question);
         // The steps that lead to a failure, or null if the search has found none.
-        List<Op> failing = explored.failing();
-        Counterexample cex = failing == null ? null : ExhaustiveTraceSimplifier.toCounterexample(design, explored.compare(), bug, preset, failing);
+        List<Op> failing = explored.failingSteps();
+        Counterexample cex = failing == null ? null : ExhaustiveTraceSimplifier.toCounterexample(design, explored.compareForReplay(), bug, preset, failing);
         long statesVisited = explored.outcome().distinct();
         return new Answer(design, preset, statesVisited, whyIncomplete(explored), cex);
     }
@@ -259,7 +259,7 @@ public final class ReviewAnswerer {
             return "the search ended early";
         }
         // unwanted() counts the failures that the search has met but was not looking for.
-        if (explored.unwanted() > 0) {
+        if (explored.ignoredFailures() > 0) {
             return "another bug hides some states; explore shows it";
         }
         if (!explored.provesProgress()) {

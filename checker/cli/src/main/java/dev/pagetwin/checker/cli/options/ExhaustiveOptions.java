@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
@@ -50,7 +50,7 @@ public final class ExhaustiveOptions {
      * The search that these options describe.
      *
      * @param bug the only failure that counts, or null
-     * @param depth the most steps, or {@link Question#ANY}
+     * @param depth the most steps, or {@link ExplorationSettings#NO_DEPTH_LIMIT}
      */
     public ExhaustiveCheck check(Design design, Compare compare, @Nullable SeededBug bug, boolean specOnly, int depth) {
         return new ExhaustiveCheck(

@@ -6,9 +6,9 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.explain.CounterexampleDrafts;
 import dev.pagetwin.checker.model.report.RecordedRun;
-import dev.pagetwin.checker.model.script.steps.Finish;
+import dev.pagetwin.checker.model.script.steps.FinishKeyword;
 import dev.pagetwin.checker.model.script.steps.StepCandidates;
-import dev.pagetwin.checker.model.script.steps.StepRefusals;
+import dev.pagetwin.checker.model.script.steps.RejectedStepAdvice;
 import dev.pagetwin.checker.model.script.steps.Transcript;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -74,7 +74,7 @@ final class ChosenRun {
     void takeTypedLine(String line, String page) {
         requireNoFailure();
         SelectedPage selectedPage = PageSelector.select(this, page);
-        if (line.equals(Finish.WORD)) {
+        if (line.equals(FinishKeyword.WORD)) {
             finishCallsInProgress();
             return;
         }
@@ -100,7 +100,7 @@ final class ChosenRun {
         // The guard is the step's precondition. It returns null if the step is possible.
         Rejection reason = op.guard(run.machine());
         if (reason != null) {
-            String advice = StepRefusals.advice(op, run.machine());
+            String advice = RejectedStepAdvice.advice(op, run.machine());
             throw new BadInput(OpText.of(op) + " is not possible: " + reason.description()
                     + (advice == null ? "" : "; " + advice));
         }
@@ -114,16 +114,16 @@ final class ChosenRun {
     /** Takes the remaining steps of all kernel calls that earlier steps have begun. */
     private void finishCallsInProgress() {
         if (Finishing.unfinished(run.machine()).isEmpty()) {
-            throw new BadInput(Finish.WORD + " is not possible: nothing is in progress");
+            throw new BadInput(FinishKeyword.WORD + " is not possible: nothing is in progress");
         }
         // The predicate tells which operations the modelled Linux release has. Here it has all of them.
-        Finish.in(run, /* release= */ op -> true);
+        FinishKeyword.finishCallsIn(run, /* release= */ op -> true);
         requireWithinLimit();
     }
 
     private Op parseStep(String text) {
         try {
-            return StepCandidates.read(text, run.machine());
+            return StepCandidates.parseAndComplete(text, run.machine());
         } catch (CexException e) {
             throw errorAtNextStep(e.problem());
         }
@@ -277,8 +277,8 @@ final class ChosenRun {
         }
         // A transcript writes down the steps of a run while they are taken, so take all steps again on a new run.
         LiveRun again = servedModel.boot(compare());
-        Transcript transcript = Transcript.following(again);
+        Transcript transcript = Transcript.startRecording(again);
         run.ops().forEach(again::take);
-        return transcript.close();
+        return transcript.stopAndGetText();
     }
 }

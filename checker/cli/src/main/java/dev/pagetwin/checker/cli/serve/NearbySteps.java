@@ -57,7 +57,7 @@ final class NearbySteps {
         // Many operations have the same arguments, so the values of each are computed only once.
         Map<String, List<@Nullable Object>> values = new HashMap<>();
         for (OpKind kind : Ops.KINDS) {
-            StepCandidates candidates = StepCandidates.of(kind, arg -> {
+            StepCandidates candidates = StepCandidates.forKind(kind, arg -> {
                 String signature = arg.name() + arg.type() + arg.nullable();
                 return values.computeIfAbsent(signature, key -> valuesOf(arg));
             });

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.cli.serve;
 
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.script.steps.Finish;
+import dev.pagetwin.checker.model.script.steps.FinishKeyword;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.spec.Machine;
@@ -54,7 +54,7 @@ final class StepMoves implements Moves {
                 }
             }
             run.takeStepsOf(machine -> finishingStep(goals, machine));
-            Finish.in(run, step -> true);
+            FinishKeyword.finishCallsIn(run, step -> true);
         }
 
         /** Like Linux, a swap-in frees its slot before it sets the PTE. A race can then come in between. */

@@ -14,7 +14,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.PairModelSource;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.report.ExploreReport;
 import dev.pagetwin.checker.model.report.html.ExplorePage;
@@ -36,7 +36,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>preset</em> is a small, named machine configuration with a set of operations.
  *
  * <ol>
- *   <li>{@link ExhaustivePlan} turns each preset into a {@link Question}, which describes one search.
+ *   <li>{@link ExhaustivePlan} turns each preset into a {@link ExplorationSettings}, which describes one search.
  *   <li>The searches run one after the other, on threads or on a cluster, up to the first failure. Each gives one row
  *       of the report.
  *   <li>A failure is written as a counterexample. Otherwise {@link ExhaustiveSummary} says what was and was not
@@ -75,7 +75,7 @@ public record ExhaustiveCheck(
                 presets,
                 /* specOnly= */ false,
                 /* symmetry= */ design.declaresSymmetry(),
-                /* depth= */ Question.ANY,
+                /* depth= */ ExplorationSettings.NO_DEPTH_LIMIT,
                 /* maxStates= */ Long.MAX_VALUE,
                 /* table= */ null);
     }
@@ -109,7 +109,7 @@ public record ExhaustiveCheck(
 
     /** Runs the searches, and builds the report from their results. */
     private SearchOutcome search(
-            List<Question> questions,
+            List<ExplorationSettings> questions,
             Explorer explorer,
             @Nullable ClusterAndDesignName remote,
             String engine,
@@ -121,7 +121,7 @@ public record ExhaustiveCheck(
         // operation that a preset enables must run at least once.
         boolean requiresEveryOperation = wantedBug == null && design == Designs.reference();
         TableFile tableFile = tablePath == null ? null : new TableFile(tablePath, design, requiresEveryOperation);
-        Function<Question, ExplorationResult> searcher = question -> {
+        Function<ExplorationSettings, ExplorationResult> searcher = question -> {
             if (remote == null) {
                 return explorer.explore(question, context.stop(), context.progress(), throughput);
             }
@@ -132,7 +132,7 @@ public record ExhaustiveCheck(
 
         ExplorationResult lastRow = rows.get(rows.size() - 1);
         // failing() gives the steps that lead to a failure, or null if the search has found none.
-        boolean failed = lastRow.failing() != null;
+        boolean failed = lastRow.failingSteps() != null;
         List<String> notSearched = failed ? List.of() : presetNamesFrom(rows.size(), questions);
         ExhaustiveSummary summary = new ExhaustiveSummary(this);
         List<String> notes = summary.notes(questions, rows, failed);
@@ -169,12 +169,12 @@ public record ExhaustiveCheck(
      * from an interrupted command is reused.
      */
     private static List<ExplorationResult> searchEach(
-            List<Question> questions,
-            Function<Question, ExplorationResult> searcher,
+            List<ExplorationSettings> questions,
+            Function<ExplorationSettings, ExplorationResult> searcher,
             @Nullable TableFile tableFile,
             RunContext context) {
         List<ExplorationResult> rows = new ArrayList<>();
-        for (Question question : questions) {
+        for (ExplorationSettings question : questions) {
             ExplorationResult row = tableFile == null ? null : tableFile.reuseSavedRow(question);
             if (row == null) {
                 row = searcher.apply(question);
@@ -185,7 +185,7 @@ public record ExhaustiveCheck(
                 }
             }
             rows.add(row);
-            if (row.failing() != null || context.stop().shouldStop()) {
+            if (row.failingSteps() != null || context.stop().shouldStop()) {
                 break;
             }
         }
@@ -219,12 +219,12 @@ public record ExhaustiveCheck(
      * so only the random search judges them.
      */
     public RunResult runInJUnitSuite(FailureWriter writer, RunContext context) {
-        List<Question> questions;
+        List<ExplorationSettings> questions;
         try {
             // A "trusting" search assumes that the specification is correct, and saves time by not checking the
             // specification's own invariants. It loses some statistics, which a JUnit test does not print anyway.
             questions = new ExhaustivePlan(this).questions().stream()
-                    .map(question -> question.trusting(true))
+                    .map(question -> question.withTrustInSpecification(true))
                     .toList();
         } catch (Unsupported limit) {
             // Report the design's untested parts, and why this search was skipped.
@@ -254,7 +254,7 @@ public record ExhaustiveCheck(
     }
 
     /** The names of the presets from the index {@code first} on. */
-    private static List<String> presetNamesFrom(int first, List<Question> questions) {
+    private static List<String> presetNamesFrom(int first, List<ExplorationSettings> questions) {
         return questions.stream()
                 .skip(first)
                 .map(question -> question.preset().name())
@@ -263,12 +263,12 @@ public record ExhaustiveCheck(
 
     /** The counterexample of the last search, or null if that search has passed or had no design. */
     private static @Nullable Counterexample counterexample(ExplorationResult last, @Nullable SeededBug wanted) {
-        List<Op> failing = last.failing();
-        Design design = last.question().design();
+        List<Op> failing = last.failingSteps();
+        Design design = last.settings().design();
         if (failing == null || design == null) {
             return null;
         }
         // The failing steps are already a shortest run. They are only simplified and described.
-        return ExhaustiveTraceSimplifier.toCounterexample(design, last.compare(), wanted, last.question().preset(), failing);
+        return ExhaustiveTraceSimplifier.toCounterexample(design, last.compareForReplay(), wanted, last.settings().preset(), failing);
     }
 }

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.explore.PairModelSource;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Preset;
@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Works out which searches an {@link ExhaustiveCheck} runs. There is one search for each <em>preset</em> (a small,
- * named machine configuration), and a {@link Question} describes it.
+ * named machine configuration), and a {@link ExplorationSettings} describes it.
  *
  * <p>The check's <em>wanted</em> bug is the seeded (deliberately planted) bug that it looks for, if there is one.
  */
@@ -31,13 +31,13 @@ record ExhaustivePlan(ExhaustiveCheck check) {
     }
 
     /** One search for each selected preset that applies to the design, and for each CPU model that matters to it. */
-    List<Question> questions() {
+    List<ExplorationSettings> questions() {
         Design design = check.design();
         List<Preset> presets = DesignPresets.supportedBy(selectedPresets(), design);
         if (!check.specOnly() && check.wantedBug() == null) {
             presets = DesignPresets.onEachCpu(presets, design);
         }
-        List<Question> questions = new ArrayList<>();
+        List<ExplorationSettings> questions = new ArrayList<>();
         for (Preset preset : presets) {
             questions.add(questionFor(preset));
         }
@@ -45,7 +45,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
             // The search must be able to save and restore the design's state.
             Explorer.requireSnapshots(design, questions.get(0).preset());
         }
-        boolean isUnlimited = check.depth() == Question.ANY && check.maxStates() == Long.MAX_VALUE;
+        boolean isUnlimited = check.depth() == ExplorationSettings.NO_DEPTH_LIMIT && check.maxStates() == Long.MAX_VALUE;
         if (isUnlimited) {
             // This throws if the design has infinitely many states, since the search would never end.
             design.checkFinite();
@@ -53,7 +53,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
         return questions;
     }
 
-    private Question questionFor(Preset preset) {
+    private ExplorationSettings questionFor(Preset preset) {
         Design design = check.design();
         // Both variants take over the design's settings for when tags are saved and zeroed. The first variant also
         // changes the values that programs store, so that all four bits of a tag are tested.
@@ -61,10 +61,10 @@ record ExhaustivePlan(ExhaustiveCheck check) {
                 ? DesignPresets.forExhaustiveSearch(preset, design)
                 : DesignPresets.withProfileOfDesign(preset, design);
         // A question without a design searches the specification alone.
-        Question question = Question.all(adapted, check.specOnly() ? null : design, usesSymmetry())
-                .comparing(check.compare())
-                .within(check.depth())
-                .upTo(check.maxStates());
+        ExplorationSettings question = ExplorationSettings.wholePreset(adapted, check.specOnly() ? null : design, usesSymmetry())
+                .withCompare(check.compare())
+                .withDepthLimit(check.depth())
+                .withMaxStates(check.maxStates());
         SeededBug bug = onlyBugToReport();
         return bug == null ? question : question.onlyMatching(bug::shownBy);
     }
@@ -83,7 +83,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
     }
 
     /** A serializable description of the search, for cluster workers. */
-    PairModelSource modelSource(Question question, ClusterAndDesignName remote) {
+    PairModelSource modelSource(ExplorationSettings question, ClusterAndDesignName remote) {
         SeededBug wanted = check.wantedBug();
         DesignName name = wanted == null ? remote.design() : new DesignName(wanted.id(), "", List.of());
         SeededBug bug = onlyBugToReport();

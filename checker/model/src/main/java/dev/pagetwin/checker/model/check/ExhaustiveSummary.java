@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.report.ExploreReport;
 import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.report.ScopeSummary.Heading;
@@ -51,7 +51,7 @@ final class ExhaustiveSummary {
     List<String> briefLines(ExploreReport report, List<String> tableNotes) {
         List<ExplorationResult> rows = report.rows();
         ScopeSummary scope = new ScopeSummary(describeTested(rows));
-        if (rows.stream().anyMatch(row -> row.failing() != null)) {
+        if (rows.stream().anyMatch(row -> row.failingSteps() != null)) {
             List<String> lines = new ArrayList<>(scope.lines());
             // A failure of the specification alone has no counterexample file, so its steps are printed here.
             lines.addAll(report.traceOfSpecification());
@@ -79,10 +79,10 @@ final class ExhaustiveSummary {
     /** Says what was tested: the subject, the presets and their largest sizes. */
     private String describeTested(List<ExplorationResult> rows) {
         List<Preset> searched =
-                rows.stream().map(row -> row.question().preset()).toList();
+                rows.stream().map(row -> row.settings().preset()).toList();
         SeededBug wanted = check.wantedBug();
         String subject = wanted == null ? ScopeSummary.describeDesign(design) : "the seeded bug " + wanted.id();
-        boolean complete = rows.stream().allMatch(row -> row.isExhausted() && row.failing() == null);
+        boolean complete = rows.stream().allMatch(row -> row.isExhausted() && row.failingSteps() == null);
         int processes = largest(searched, Bounds::mms);
         String tested = check.specOnly() ? "the specification alone" : subject + " against the specification";
         String where = (complete ? "in every state of " : "in some states of ")
@@ -101,9 +101,9 @@ final class ExhaustiveSummary {
     private static String describeSituationsReached(List<ExplorationResult> rows) {
         Set<String> goals = new TreeSet<>();
         for (ExplorationResult row : rows) {
-            Widening widening = row.question().preset().widening();
+            Widening widening = row.settings().preset().widening();
             // wideStates() counts the states that are in that situation, and goal() describes the situation.
-            if (widening != null && row.wideStates() > 0) {
+            if (widening != null && row.statesMeetingWideningGoal() > 0) {
                 goals.add(widening.goal());
             }
         }
@@ -115,7 +115,7 @@ final class ExhaustiveSummary {
     }
 
     /** The notes of the full report. */
-    List<String> notes(List<Question> questions, List<ExplorationResult> rows, boolean failed) {
+    List<String> notes(List<ExplorationSettings> questions, List<ExplorationResult> rows, boolean failed) {
         List<String> notes = new ArrayList<>(symmetryNotes(questions));
         notes.addAll(DesignPresets.notes(plan.selectedPresets(), design));
         notes.addAll(notesOnOtherChoices(rows));
@@ -128,14 +128,14 @@ final class ExhaustiveSummary {
      * allows.
      */
     private static List<String> notesOnOtherChoices(List<ExplorationResult> rows) {
-        long differing = rows.stream().mapToLong(ExplorationResult::differing).sum();
+        long differing = rows.stream().mapToLong(ExplorationResult::stepsWithOtherChoice).sum();
         return differing == 0
                 ? List.of()
                 : List.of(DesignCoverage.noteOnOtherChoices(Phrases.count(differing, "transition")));
     }
 
     /** A note if symmetry reduction was requested, but could not be used everywhere. */
-    private List<String> symmetryNotes(List<Question> questions) {
+    private List<String> symmetryNotes(List<ExplorationSettings> questions) {
         if (check.symmetry() && !plan.usesSymmetry()) {
             return List.of("symmetry is off: " + design.origin().whySymmetryIsOff());
         }

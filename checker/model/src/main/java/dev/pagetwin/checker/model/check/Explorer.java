@@ -12,7 +12,7 @@ import dev.pagetwin.checker.model.explain.ShortestRunProof;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.PairModelSource;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.explore.engine.Search;
 import dev.pagetwin.checker.model.explore.engine.SearchProgress;
@@ -30,7 +30,7 @@ import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs one exhaustive search, on threads or on a cluster, and shows its progress. A {@link Question} describes the
+ * Runs one exhaustive search, on threads or on a cluster, and shows its progress. A {@link ExplorationSettings} describes the
  * search: the preset (machine configuration), the design and the limits.
  *
  * @param options the settings of a search on threads
@@ -54,7 +54,7 @@ public record Explorer(Options options) {
 
     /** Searches on a cluster. {@code modelSource} must describe the same model as {@code question}. */
     ExplorationResult explore(
-            Question question,
+            ExplorationSettings question,
             PairModelSource modelSource,
             SearchCluster cluster,
             Progress reporter,
@@ -69,13 +69,13 @@ public record Explorer(Options options) {
     }
 
     /** Searches on threads. */
-    ExplorationResult explore(Question question, Stop stop, Progress reporter, Throughput throughput) {
+    ExplorationResult explore(ExplorationSettings question, Stop stop, Progress reporter, Throughput throughput) {
         Options local = options.withStop(stop);
         return explore(question, local, reporter, throughput, (model, watched) -> new Search(model, watched).run());
     }
 
     private static ExplorationResult explore(
-            Question question,
+            ExplorationSettings question,
             Options options,
             Progress reporter,
             Throughput throughput,
@@ -87,7 +87,7 @@ public record Explorer(Options options) {
             showProgress(name, progress, reporter);
         });
         try {
-            return Exploration.of(question, watched, searcher);
+            return Exploration.run(question, watched, searcher);
         } catch (IllegalArgumentException e) {
             throw new BadInput("--preset " + name + ": " + e.getMessage());
         } catch (IOException e) {
@@ -127,10 +127,10 @@ public record Explorer(Options options) {
         }
         // The proof is a breadth-first search for the same failure in fewer steps.
         ShortestRunProof proof = new ShortestRunProof(cex, design);
-        Question question = proof.searchForShorterRun(design.origin().allowsSymmetryInProofs());
+        ExplorationSettings question = proof.searchForShorterRun(design.origin().allowsSymmetryInProofs());
         requireSnapshots(design, question.preset());
         ExplorationResult answer = explore(question, context.stop(), context.progress(), new Throughput());
-        boolean isConclusive = answer.failing() != null || answer.outcome().status() == SearchResult.Status.EXHAUSTED;
+        boolean isConclusive = answer.failingSteps() != null || answer.outcome().status() == SearchResult.Status.EXHAUSTED;
         return isConclusive ? proof.shortestCounterexample(answer) : null;
     }
 }

@@ -87,15 +87,15 @@ public final class StepFileRunner {
 
     private TestResult runSteps(Path path, StepFile file) throws NotApplicable {
         LiveRun run = file.boot(design, compare);
-        Transcript transcript = Transcript.following(run);
+        Transcript transcript = Transcript.startRecording(run);
         LineResults lines = file.runIn(run);
         if (run.hasFailed()) {
             return shrinkAndWrite(path, run, List.of());
         }
-        String steps = transcript.close();
+        String steps = transcript.stopAndGetText();
         List<Op> ownSteps = List.copyOf(run.ops());
         // The notes start with the lines whose calls have returned an error.
-        List<String> notes = new ArrayList<>(lines.failed());
+        List<String> notes = new ArrayList<>(lines.linesWithErrno());
         List<String> unfinished = Finishing.unfinished(run.machine());
         if (!unfinished.isEmpty()) {
             notes.add("still in progress: " + String.join(", ", unfinished));
@@ -112,7 +112,7 @@ public final class StepFileRunner {
             return shrinkAndWrite(path, run, Wrap.words("", "The steps of " + path + " fail in " + FailureResults.CLEANUP_EXPLANATION));
         }
         Run.showOutput(file.bounds(design), design, compare, ownSteps);
-        return ModelVerdicts.judge(new Agreed(path.toString(), lines.wrongResult(), lines.withoutEffect(), notes))
+        return ModelVerdicts.judge(new Agreed(path.toString(), lines.wrongResult(), lines.linesWithoutEffect(), notes))
                 .withDetail(steps.indent(4));
     }
 

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.code.ClassFiles;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
 import dev.pagetwin.checker.model.report.ExploreTable;
 import dev.pagetwin.checker.model.twin.Design;
@@ -66,7 +66,7 @@ final class TableFile {
     }
 
     /** The file for the full result of a search, or null if results cannot be reused. */
-    private @Nullable Path savedFile(Question question) {
+    private @Nullable Path savedFile(ExplorationSettings question) {
         Design design = question.design();
         String digest = codeDigest;
         if (digest == null) {
@@ -85,7 +85,7 @@ final class TableFile {
 
     /** Adds and returns the row that an earlier run has finished; null if there is none. */
     @Nullable
-    ExplorationResult reuseSavedRow(Question question) {
+    ExplorationResult reuseSavedRow(ExplorationSettings question) {
         Path source = savedFile(question);
         Saved saved = source == null || !Files.isRegularFile(source) ? null : read(source);
         if (saved == null) {
@@ -116,12 +116,12 @@ final class TableFile {
      */
     void add(ExplorationResult row, List<String> left) {
         table.add(row);
-        Path target = savedFile(row.question());
+        Path target = savedFile(row.settings());
         // Only an interrupt or a full heap leaves a search incomplete below its limit of states.
         boolean finished = row.outcome().status() == SearchResult.Status.EXHAUSTED
-                || row.outcome().distinct() > row.question().maxStates();
-        if (target != null && finished && row.failing() == null) {
-            Output.write(target, new Gson().toJson(new Saved(row.outcome(), row.bytes(), row.nanos())));
+                || row.outcome().distinct() > row.settings().maxStates();
+        if (target != null && finished && row.failingSteps() == null) {
+            Output.write(target, new Gson().toJson(new Saved(row.outcome(), row.peakBytes(), row.nanos())));
         }
         Output.write(file, table.text(left));
     }

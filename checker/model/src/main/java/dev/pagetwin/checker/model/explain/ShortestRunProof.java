@@ -6,7 +6,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -56,14 +56,14 @@ public final class ShortestRunProof {
     }
 
     /** The search for a shorter run with the same failure. Unnecessary for a one-step counterexample. */
-    public Question searchForShorterRun(boolean symmetry) {
+    public ExplorationSettings searchForShorterRun(boolean symmetry) {
         int maxSteps = Math.max(1, cex.steps().size() - 1);
         // A race can stand for a step of its own, and would make the run shorter but no simpler.
         boolean races = cex.ops().stream().anyMatch(Raced.class::isInstance);
-        return Question.all(races ? presetToSearch() : presetToSearch().withoutRaces(), design, symmetry)
-                .comparing(cex.compare())
+        return ExplorationSettings.wholePreset(races ? presetToSearch() : presetToSearch().withoutRaces(), design, symmetry)
+                .withCompare(cex.compare())
                 .onlyMatching(identity::matches)
-                .within(maxSteps);
+                .withDepthLimit(maxSteps);
     }
 
     /** The counterexample's preset if it matches the steps and bounds; otherwise all operations within the bounds. */
@@ -85,7 +85,7 @@ public final class ShortestRunProof {
      * @param answer the result of exploring {@link #searchForShorterRun}; must not have hit a resource limit
      */
     public Counterexample shortestCounterexample(ExplorationResult answer) {
-        List<Op> shorter = answer.failing();
+        List<Op> shorter = answer.failingSteps();
         Integer from = cex.minimal().from();
         int steps = cex.steps().size();
         if (shorter == null || steps == 1) {

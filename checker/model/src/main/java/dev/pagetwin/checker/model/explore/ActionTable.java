@@ -67,7 +67,7 @@ final class ActionTable {
         return kinds.length;
     }
 
-    Binding get(int action) {
+    Binding binding(int action) {
         return bindings[action];
     }
 

@@ -40,8 +40,8 @@ final class CheckedStateCache {
 
     private int addedSinceGrowth;
     // The two halves of the key that was found or added last.
-    private long hi;
-    private long lo;
+    private long keyHi;
+    private long keyLo;
 
     /** The shared table and its maximum capacity. */
     private static final class Table {
@@ -102,41 +102,41 @@ final class CheckedStateCache {
         return offset ^ ENTRY_WORDS;
     }
 
-    /** Looks a state up; if it is there, {@link #hi} and {@link #lo} are its key. */
-    boolean has(Fingerprint state) {
+    /** Looks a state up; if it is there, {@link #keyHi} and {@link #keyLo} are its key. */
+    boolean lookUp(Fingerprint state) {
         entries = shared.entries;
         lastOffset = offsetOf(entries, state.lo());
         return matches(lastOffset, state) || matches(neighbourOf(lastOffset), state);
     }
 
-    /** Whether the entry at an offset is for this state. Loads the entry's key into {@link #hi} and {@link #lo}. */
+    /** Whether the entry at an offset is for this state. Loads the entry's key into {@link #keyHi} and {@link #keyLo}. */
     private boolean matches(int offset, Fingerprint state) {
-        hi = entries[offset + KEY_HI];
-        lo = entries[offset + KEY_LO];
+        keyHi = entries[offset + KEY_HI];
+        keyLo = entries[offset + KEY_LO];
         return (entries[offset + STATE_HI] ^ keyChecksum()) == state.hi() && entries[offset + STATE_LO] == state.lo();
     }
 
     private long keyChecksum() {
-        return hi ^ Long.rotateLeft(lo, 32);
+        return keyHi ^ Long.rotateLeft(keyLo, 32);
     }
 
-    long hi() {
-        return hi;
+    long keyHi() {
+        return keyHi;
     }
 
-    long lo() {
-        return lo;
+    long keyLo() {
+        return keyLo;
     }
 
     /** Remembers the state that was looked up last. */
     void add(Fingerprint state, long keyHi, long keyLo) {
-        hi = keyHi;
-        lo = keyLo;
+        keyHi = keyHi;
+        keyLo = keyLo;
         evict(entries, lastOffset);
         entries[lastOffset + STATE_HI] = state.hi() ^ keyChecksum();
         entries[lastOffset + STATE_LO] = state.lo();
-        entries[lastOffset + KEY_HI] = hi;
-        entries[lastOffset + KEY_LO] = lo;
+        entries[lastOffset + KEY_HI] = keyHi;
+        entries[lastOffset + KEY_LO] = keyLo;
         addedSinceGrowth++;
         int capacity = entries.length / ENTRY_WORDS;
         if (addedSinceGrowth > capacity / GROWTH_DIVISOR) {

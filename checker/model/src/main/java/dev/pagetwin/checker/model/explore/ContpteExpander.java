@@ -88,7 +88,7 @@ final class ContpteExpander extends MachineExpander {
     }
 
     @Override
-    public void initial(Sink sink) {
+    public void emitInitialStates(Sink sink) {
         emit(ACTION_OF_INITIAL_STATE, bootSnapshot, sink);
     }
 
@@ -109,7 +109,7 @@ final class ContpteExpander extends MachineExpander {
     @Override
     public @Nullable String violation() {
         CoreView view = loadedViews.get(0);
-        return TieModel.violationOf(view.reader().coreWith(view.ptes()));
+        return TieModel.coreInvariantViolation(view.reader().coreWith(view.ptes()));
     }
 
     /** A tie does not check progress. */
@@ -125,7 +125,7 @@ final class ContpteExpander extends MachineExpander {
             try {
                 takeAloneAndRaced(action, sink);
             } catch (RuntimeException e) {
-                sink.broken(action, "throws " + e);
+                sink.violatingTransition(action, "throws " + e);
                 kernel.restore(loadedSnapshot);
             }
             loaded.endVariant();
@@ -190,7 +190,7 @@ final class ContpteExpander extends MachineExpander {
             ContpteExplainer explainer = new ContpteExplainer(
                     view.reader(), view.ptes(), loaded.currentOp(action), coreStep -> count(coreStep, sink));
             if (!explainer.explains(impl.events())) {
-                sink.broken(action, TieModel.LEAVES_THE_CORE);
+                sink.violatingTransition(action, TieModel.LEAVES_THE_CORE);
                 return;
             }
         }
@@ -205,7 +205,7 @@ final class ContpteExpander extends MachineExpander {
     private void emit(int action, Snapshot state, Sink sink) {
         long[] words = new long[state.packedWords()];
         state.pack(words, 0);
-        key.of(words, 0, words.length);
-        sink.next(action, key.hi(), key.lo(), words, 0, words.length);
+        key.compute(words, 0, words.length);
+        sink.successor(action, key.hi(), key.lo(), words, 0, words.length);
     }
 }

@@ -46,7 +46,7 @@ public final class ContpteTieModel extends TieModel {
 
     /** @throws IllegalArgumentException unless the tie {@link #covers} the preset */
     public ContpteTieModel(Preset preset, Design design) {
-        super(Question.all(preset, design, /* symmetry= */ false), ContpteBlocks.class, covers(preset));
+        super(ExplorationSettings.wholePreset(preset, design, /* symmetry= */ false), ContpteBlocks.class, covers(preset));
         this.design = design;
     }
 

@@ -27,8 +27,8 @@ import java.util.stream.Collectors;
  *   <li>for each progress property, the states that tested it;
  *   <li>for each race, the states in which it was under way; see {@link RaceCounters};
  *   <li>for each kind of operation and each reason, how often it was rejected;
- *   <li>single counters, from {@link #STUCK} on;
- *   <li>the design's own conditions, from {@link #SOMETIMES} on.
+ *   <li>single counters, from {@link #STUCK_STATES} on;
+ *   <li>the design's own conditions, from {@link #FIRST_DESIGN_CONDITION} on.
  * </ol>
  *
  * <p>Rejections, monitors and the invariants of steps are counted per step, the rest per state.
@@ -39,47 +39,47 @@ final class CoverageCounters {
     // The index at which each group of counters begins.
     private static final int FIRST_MONITOR = Invariants.ALL.size();
 
-    static final int REVIEWS = FIRST_MONITOR + Monitors.ALL.size();
-    private static final int FIRST_LIVENESS = REVIEWS + Monitors.FOR_REVIEW.size();
+    static final int FIRST_REVIEW_MONITOR = FIRST_MONITOR + Monitors.ALL.size();
+    private static final int FIRST_LIVENESS = FIRST_REVIEW_MONITOR + Monitors.FOR_REVIEW.size();
     static final int FIRST_RACE = FIRST_LIVENESS + Liveness.values().length;
-    static final int REJECTIONS = FIRST_RACE + RaceCounters.NAMES.size();
-    private static final int FIRST_OTHER = REJECTIONS + Ops.KINDS.size() * REASONS;
+    static final int FIRST_REJECTION = FIRST_RACE + RaceCounters.NAMES.size();
+    private static final int FIRST_OTHER = FIRST_REJECTION + Ops.KINDS.size() * REASONS;
 
     /** The names of all counters. */
     static final List<String> NAMES = names();
 
     /** The names of the hardware monitors. */
-    static final Set<String> MONITORED =
+    static final Set<String> MONITOR_NAMES =
             Monitors.ALL.stream().map(monitor -> monitor.name()).collect(Collectors.toSet());
 
     /** States in which no operation changes anything. */
-    static final int STUCK = FIRST_OTHER;
+    static final int STUCK_STATES = FIRST_OTHER;
 
     /** States at the depth limit. */
-    static final int CUT = FIRST_OTHER + 1;
+    static final int STATES_AT_DEPTH_LIMIT = FIRST_OTHER + 1;
 
-    /** Failures that {@link Question#wanted} filtered out. */
-    static final int UNWANTED = FIRST_OTHER + 2;
+    /** Failures that {@link ExplorationSettings#wantedFailures} filtered out. */
+    static final int IGNORED_FAILURES = FIRST_OTHER + 2;
 
     /** Steps in which the design made a different choice than the reference implementation. */
-    static final int DIFFERING = FIRST_OTHER + 3;
+    static final int STEPS_WITH_OTHER_CHOICE = FIRST_OTHER + 3;
 
-    /** States that needed a progress check of their own; see {@link Descent}. */
+    /** States that needed a progress check of their own; see {@link ProgressProof}. */
     static final int PROGRESS_SEARCHED = FIRST_OTHER + 4;
 
     /** States whose progress check gave up. */
     static final int PROGRESS_UNDECIDED = FIRST_OTHER + 5;
 
     /** States in which all features of a preset such as {@code swap+fork} act on the same page. */
-    static final int TOGETHER = FIRST_OTHER + 6;
+    static final int FEATURES_TOGETHER = FIRST_OTHER + 6;
 
     /**
      * States that use the extra room of an enlarged preset, such as two pages in swap at once; see {@link Widening}.
      */
-    static final int WIDE = FIRST_OTHER + 7;
+    static final int WIDENING_GOAL_MET = FIRST_OTHER + 7;
 
-    /** The first of the counters for {@link Question#sometimes}, which follow {@link #NAMES}. */
-    static final int SOMETIMES = FIRST_OTHER + 8;
+    /** The first of the counters for {@link ExplorationSettings#designConditions}, which follow {@link #NAMES}. */
+    static final int FIRST_DESIGN_CONDITION = FIRST_OTHER + 8;
 
     private CoverageCounters() {}
 
@@ -110,7 +110,7 @@ final class CoverageCounters {
     }
 
     /** Extracts from the values of all counters how often each property's precondition held, by the property's name. */
-    static Map<String, Long> ofPreconditions(List<Long> counters) {
+    static Map<String, Long> countsByPrecondition(List<Long> counters) {
         Map<String, Long> counts = new LinkedHashMap<>();
         for (int i = 0; i < Invariants.ALL.size(); i++) {
             counts.put(Invariants.ALL.get(i).name(), counters.get(i));
@@ -119,13 +119,13 @@ final class CoverageCounters {
             counts.put(Monitors.ALL.get(i).name(), counters.get(FIRST_MONITOR + i));
         }
         for (Liveness property : Liveness.values()) {
-            counts.put(property.property(), counters.get(liveness(property)));
+            counts.put(property.property(), counters.get(indexOfProgressProperty(property)));
         }
         return counts;
     }
 
     /** Extracts from the values of all counters how often each race occurred, by the race's name. */
-    static Map<String, Long> ofRaces(List<Long> counters) {
+    static Map<String, Long> countsByRace(List<Long> counters) {
         Map<String, Long> counts = new LinkedHashMap<>();
         for (int i = 0; i < RaceCounters.NAMES.size(); i++) {
             counts.put(RaceCounters.NAMES.get(i), counters.get(FIRST_RACE + i));
@@ -134,19 +134,19 @@ final class CoverageCounters {
     }
 
     /** The index of the counter for one reason to reject one kind of operation. */
-    static int rejection(int kind, Rejection reason) {
-        return rejection(kind, reason.ordinal());
+    static int indexOfRejection(int kind, Rejection reason) {
+        return indexOfRejection(kind, reason.ordinal());
     }
 
-    static int rejection(int kind, int reasonOrdinal) {
-        return REJECTIONS + kind * REASONS + reasonOrdinal;
+    static int indexOfRejection(int kind, int reasonOrdinal) {
+        return FIRST_REJECTION + kind * REASONS + reasonOrdinal;
     }
 
-    static int liveness(Liveness property) {
+    static int indexOfProgressProperty(Liveness property) {
         return FIRST_LIVENESS + property.ordinal();
     }
 
-    static int monitor(int monitor) {
+    static int indexOfMonitor(int monitor) {
         return FIRST_MONITOR + monitor;
     }
 
@@ -154,7 +154,7 @@ final class CoverageCounters {
     static void countMonitors(int monitorMask, Sink sink) {
         // Visit each set bit, lowest first.
         for (int remaining = monitorMask; remaining != 0; remaining &= remaining - 1) {
-            sink.count(monitor(Integer.numberOfTrailingZeros(remaining)));
+            sink.count(indexOfMonitor(Integer.numberOfTrailingZeros(remaining)));
         }
     }
 }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs the exhaustive search for a {@link Question}. */
+/** Runs the exhaustive search for a {@link ExplorationSettings}. */
 public final class Exploration {
     private Exploration() {}
 
@@ -31,7 +31,7 @@ public final class Exploration {
     }
 
     /**
-     * Aborts a search that skips the invariants ({@link Question#trustsSpecification}), as soon as the design fails or
+     * Aborts a search that skips the invariants ({@link ExplorationSettings#trustsSpecification}), as soon as the design fails or
      * makes a choice of its own. The search then starts again, with the invariants.
      */
     static final class DesignDiffers extends RuntimeException {
@@ -39,8 +39,8 @@ public final class Exploration {
     }
 
     /** Explores until all states are visited, a matching failure is found or a limit is reached. */
-    public static ExplorationResult of(Question question, Options options) {
-        return of(question, options, (model, watched) -> new Search(model, watched).run());
+    public static ExplorationResult run(ExplorationSettings question, Options options) {
+        return run(question, options, (model, watched) -> new Search(model, watched).run());
     }
 
     /**
@@ -48,7 +48,7 @@ public final class Exploration {
      *
      * @throws E if the back end's cluster fails
      */
-    public static <E extends Exception> ExplorationResult of(Question question, Options options, Searcher<E> searcher)
+    public static <E extends Exception> ExplorationResult run(ExplorationSettings question, Options options, Searcher<E> searcher)
             throws E {
         long startNanos = System.nanoTime();
         AtomicLong peakBytes = new AtomicLong();
@@ -61,7 +61,7 @@ public final class Exploration {
         try {
             outcome = searcher.search(model, watched);
         } catch (DesignDiffers differs) {
-            return of(question.trusting(false), options, searcher);
+            return run(question.withTrustInSpecification(false), options, searcher);
         } catch (TraceNotRepeated e) {
             Design design = question.design();
             throw design == null ? e : design.exceptionForUnrepeatedFailure();

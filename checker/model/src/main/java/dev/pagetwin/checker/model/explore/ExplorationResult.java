@@ -28,46 +28,46 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * state can make <em>progress</em> if its calls can finish, and all memory can then be freed. A <em>rejection</em> is a
  * reason for which the specification refuses an operation. The <em>design</em> is the implementation under test.
  *
- * @param question the settings of the search: its preset, its design, and which failures it wants to find
+ * @param settings the settings of the search: its preset, its design, and which failures it wants to find
  * @param outcome the raw result of the search engine: how it ended, and its counts
- * @param failing a shortest operation sequence that fails, or null if none was found. Only failures selected by
- *     {@link Question#wanted} count.
- * @param bytes peak memory use of the tables and queue
+ * @param failingSteps a shortest operation sequence that fails, or null if none was found. Only failures selected by
+ *     {@link ExplorationSettings#wantedFailures} count.
+ * @param peakBytes peak memory use of the tables and queue
  * @param nanos elapsed nanoseconds
  */
 public record ExplorationResult(
-        Question question, SearchResult outcome, @Nullable List<Op> failing, long bytes, long nanos) {
+        ExplorationSettings settings, SearchResult outcome, @Nullable List<Op> failingSteps, long peakBytes, long nanos) {
     /** Whether every reachable state was visited. */
     public boolean isExhausted() {
         // The engine also reports EXHAUSTED if it ran out of states because those at the depth limit were not expanded.
         return outcome.status() == SearchResult.Status.EXHAUSTED && statesAtDepthLimit() == 0;
     }
 
-    /** The kind of comparison with which a replay of {@link #failing} shows the failure. */
-    public Compare compare() {
+    /** The kind of comparison with which a replay of {@link #failingSteps} shows the failure. */
+    public Compare compareForReplay() {
         SearchResult.Violation violation = outcome.violation();
         // A replay sees a lack of progress only if it checks progress after each step.
-        return violation != null && violation.ofProgress() ? Compare.PROGRESS : question.compare();
+        return violation != null && violation.ofProgress() ? Compare.PROGRESS : settings.compare();
     }
 
     /**
      * The number of states that have tested a progress property. A state with work in progress tests that its calls can
      * finish. A state without work in progress tests that all memory can be freed.
      */
-    public long tested(Liveness property) {
-        return counter(CoverageCounters.liveness(property));
+    public long statesThatTested(Liveness property) {
+        return counter(CoverageCounters.indexOfProgressProperty(property));
     }
 
     /**
-     * The number of states whose progress needed a search of its own, because the cheap proof ({@link Descent}) did not
+     * The number of states whose progress needed a search of its own, because the cheap proof ({@link ProgressProof}) did not
      * apply to them.
      */
-    public long progressSearched() {
+    public long statesWithProgressSearch() {
         return counter(CoverageCounters.PROGRESS_SEARCHED);
     }
 
     /** The number of states whose progress check gave up at its limit. */
-    public long progressUndecided() {
+    public long statesWithProgressUndecided() {
         return counter(CoverageCounters.PROGRESS_UNDECIDED);
     }
 
@@ -76,7 +76,7 @@ public record ExplorationResult(
      * does not go on beyond a failing step.
      */
     public boolean provesProgress() {
-        return isExhausted() && unwanted() == 0 && progressUndecided() == 0;
+        return isExhausted() && ignoredFailures() == 0 && statesWithProgressUndecided() == 0;
     }
 
     /** The depth of the deepest state. */
@@ -86,30 +86,30 @@ public record ExplorationResult(
     }
 
     /** The number of states in which no operation changes anything. */
-    public long stuck() {
-        return counter(CoverageCounters.STUCK);
+    public long stuckStates() {
+        return counter(CoverageCounters.STUCK_STATES);
     }
 
     /** The number of states left unexpanded at the depth limit. */
     public long statesAtDepthLimit() {
-        return counter(CoverageCounters.CUT);
+        return counter(CoverageCounters.STATES_AT_DEPTH_LIMIT);
     }
 
     /** The number of failing steps that were ignored, because the search wants to find another kind of failure. */
-    public long unwanted() {
-        return counter(CoverageCounters.UNWANTED);
+    public long ignoredFailures() {
+        return counter(CoverageCounters.IGNORED_FAILURES);
     }
 
     /** The number of steps in which the design made a different choice than the reference implementation. */
-    public long differing() {
-        return counter(CoverageCounters.DIFFERING);
+    public long stepsWithOtherChoice() {
+        return counter(CoverageCounters.STEPS_WITH_OTHER_CHOICE);
     }
 
     /** The names of the monitors (rules for hardware events) that were broken, but only ask for a human's review. */
-    public List<String> forReview() {
+    public List<String> monitorsBrokenForReview() {
         List<String> names = new ArrayList<>();
         for (int i = 0; i < Monitors.FOR_REVIEW.size(); i++) {
-            if (counter(CoverageCounters.REVIEWS + i) > 0) {
+            if (counter(CoverageCounters.FIRST_REVIEW_MONITOR + i) > 0) {
                 names.add(Monitors.FOR_REVIEW.get(i).name());
             }
         }
@@ -117,8 +117,8 @@ public record ExplorationResult(
     }
 
     /** The number of states in which all features of a preset such as {@code swap+fork} act on the same page. */
-    public long together() {
-        return counter(CoverageCounters.TOGETHER);
+    public long statesWithFeaturesTogether() {
+        return counter(CoverageCounters.FEATURES_TOGETHER);
     }
 
     /**
@@ -126,22 +126,22 @@ public record ExplorationResult(
      * page in none of them.
      */
     public boolean featuresNeverTogether() {
-        return isExhausted() && together() == 0 && !question.preset().features().isEmpty();
+        return isExhausted() && statesWithFeaturesTogether() == 0 && !settings.preset().features().isEmpty();
     }
 
     /**
      * A <em>widened</em> preset has been enlarged to reach a goal, such as two pages in swap, or three processes. This
      * is the number of states that meet the goal.
      */
-    public long wideStates() {
-        return counter(CoverageCounters.WIDE);
+    public long statesMeetingWideningGoal() {
+        return counter(CoverageCounters.WIDENING_GOAL_MET);
     }
 
     /** The conditions that the design declares with {@code @Sometimes}, and that hold in no state. */
     public List<String> conditionsNeverMet() {
-        List<String> names = question.sometimes();
+        List<String> names = settings.designConditions();
         return names.stream()
-                .filter(name -> counter(CoverageCounters.SOMETIMES + names.indexOf(name)) == 0)
+                .filter(name -> counter(CoverageCounters.FIRST_DESIGN_CONDITION + names.indexOf(name)) == 0)
                 .toList();
     }
 
@@ -153,10 +153,10 @@ public record ExplorationResult(
     public Map<String, Long> coverageCounts() {
         Map<String, Long> counts = new TreeMap<>();
         // The counters are numbered in this order: preconditions and races, then rejections, then all others.
-        int endOfRejections = CoverageCounters.STUCK;
+        int endOfRejections = CoverageCounters.STUCK_STATES;
         for (int i = 0; i < endOfRejections; i++) {
             // Most pairs of an operation and a reason cannot occur, so rejections with a count of 0 are left out.
-            boolean isRejection = i >= CoverageCounters.REJECTIONS;
+            boolean isRejection = i >= CoverageCounters.FIRST_REJECTION;
             if (!isRejection || counter(i) > 0) {
                 counts.put(CoverageCounters.NAMES.get(i), counter(i));
             }
@@ -165,7 +165,7 @@ public record ExplorationResult(
     }
 
     /** The execution count of each operation in the preset. */
-    public Map<String, Long> taken() {
+    public Map<String, Long> countsByOperation() {
         Map<String, Long> taken = new TreeMap<>();
         forEachAction((kind, op, count) -> taken.merge(kind.name(), count, Long::sum));
         return taken;
@@ -173,7 +173,7 @@ public record ExplorationResult(
 
     /** The preset's operations that never ran. */
     public List<String> operationsNeverTaken() {
-        return withoutCount(taken());
+        return namesWithZeroCount(countsByOperation());
     }
 
     /** Argument values never covered, such as {@code fault page=none}, for operations that did run. */
@@ -188,36 +188,36 @@ public record ExplorationResult(
                 }
             }
         });
-        return withoutCount(taken);
+        return namesWithZeroCount(taken);
     }
 
     /** How often the precondition of each property held. */
-    public Map<String, Long> preconditions() {
-        return CoverageCounters.ofPreconditions(outcome.counters());
+    public Map<String, Long> countsByPrecondition() {
+        return CoverageCounters.countsByPrecondition(outcome.counters());
     }
 
     /** Properties whose precondition never held, so that they passed vacuously. */
     public List<String> preconditionsNeverMet() {
-        Map<String, Long> counts = preconditions();
-        boolean searchesSpecificationAlone = question.design() == null;
+        Map<String, Long> counts = countsByPrecondition();
+        boolean searchesSpecificationAlone = settings.design() == null;
         if (searchesSpecificationAlone) {
             // Hardware monitors need an implementation; the specification has no hardware.
-            counts.keySet().removeAll(CoverageCounters.MONITORED);
+            counts.keySet().removeAll(CoverageCounters.MONITOR_NAMES);
         }
-        return withoutCount(counts);
+        return namesWithZeroCount(counts);
     }
 
     /** Races that never occurred. */
     public List<String> racesNeverReached() {
-        return withoutCount(CoverageCounters.ofRaces(outcome.counters()));
+        return namesWithZeroCount(CoverageCounters.countsByRace(outcome.counters()));
     }
 
     /**
      * Each operation declares the reasons for which it can be rejected. This counts how often each reason occurred, for
      * the preset's operations. A key is the operation's name and the reason.
      */
-    public Map<String, Long> rejections() {
-        Set<String> enabled = taken().keySet();
+    public Map<String, Long> countsByRejection() {
+        Set<String> enabled = countsByOperation().keySet();
         Map<String, Long> counts = new LinkedHashMap<>();
         for (int kind = 0; kind < Ops.KINDS.size(); kind++) {
             OpKind opKind = Ops.KINDS.get(kind);
@@ -225,7 +225,7 @@ public record ExplorationResult(
                 continue;
             }
             for (Rejection reason : opKind.rejections()) {
-                counts.put(opKind.name() + " " + reason.text(), counter(CoverageCounters.rejection(kind, reason)));
+                counts.put(opKind.name() + " " + reason.text(), counter(CoverageCounters.indexOfRejection(kind, reason)));
             }
         }
         return counts;
@@ -233,11 +233,11 @@ public record ExplorationResult(
 
     /** Declared rejections that never occurred. */
     public List<String> rejectionsNeverGiven() {
-        return withoutCount(rejections());
+        return namesWithZeroCount(countsByRejection());
     }
 
     /** The names with a zero count. */
-    public static List<String> withoutCount(Map<String, Long> counts) {
+    public static List<String> namesWithZeroCount(Map<String, Long> counts) {
         List<String> neverCounted = new ArrayList<>();
         counts.forEach((name, count) -> {
             if (count == 0) {
@@ -257,7 +257,7 @@ public record ExplorationResult(
      * lists the actions, and the engine numbers them in that order.
      */
     private void forEachAction(ActionVisitor visitor) {
-        List<List<Op>> opsByKind = question.preset().alphabet();
+        List<List<Op>> opsByKind = settings.preset().alphabet();
         int action = 0;
         for (int kind = 0; kind < opsByKind.size(); kind++) {
             for (Op op : opsByKind.get(kind)) {

@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Checks the invariants for one thread of an exhaustive search, and updates the {@link CoverageCounters} that say what
- * the search has tested. For each state, an expander first calls {@link #judge} and then {@link #count}.
+ * the search has tested. For each state, an expander first calls {@link #invariantsBrokenIn} and then {@link #countState}.
  */
 final class InvariantCoverage {
     // An oracle evaluates the invariants, and counts how often their preconditions hold.
@@ -38,9 +38,9 @@ final class InvariantCoverage {
 
     /**
      * The invariants that a state violates, assuming correct reference counts. Saves the oracle's counts first, so that
-     * {@link #count} can tell which preconditions held in this state.
+     * {@link #countState} can tell which preconditions held in this state.
      */
-    List<String> judge(Machine m) {
+    List<String> invariantsBrokenIn(Machine m) {
         for (int i = 0; i < preconditionsBefore.length; i++) {
             preconditionsBefore[i] = stateOracle.preconditionHits(i);
         }
@@ -48,14 +48,14 @@ final class InvariantCoverage {
     }
 
     /** The invariants that a step violates. Counts those whose preconditions held. */
-    List<String> judgeStep(TakenStep step, Sink sink) {
+    List<String> invariantsBrokenBy(TakenStep step, Sink sink) {
         return stepOracle.brokenStepInvariants(step, sink::count);
     }
 
-    /** Updates the counters for the state that was last passed to {@link #judge}. */
-    void count(Machine m, Sink sink) {
-        countIf(meeting.happensIn(m), CoverageCounters.TOGETHER, sink);
-        countIf(widening != null && widening.isReachedIn(m), CoverageCounters.WIDE, sink);
+    /** Updates the counters for the state that was last passed to {@link #invariantsBrokenIn}. */
+    void countState(Machine m, Sink sink) {
+        countIf(meeting.happensIn(m), CoverageCounters.FEATURES_TOGETHER, sink);
+        countIf(widening != null && widening.isReachedIn(m), CoverageCounters.WIDENING_GOAL_MET, sink);
         for (int i = 0; i < preconditionsBefore.length; i++) {
             boolean preconditionHeld = stateOracle.preconditionHits(i) > preconditionsBefore[i];
             countIf(preconditionHeld, /* counter= */ i, sink);

@@ -30,18 +30,18 @@ final class LoadedState {
     /** Null while the action's operation is taken unchanged. */
     private @Nullable Op variant;
 
-    LoadedState(Question question, ActionTable actionTable) {
+    LoadedState(ExplorationSettings question, ActionTable actionTable) {
         Bounds bounds = question.preset().bounds();
         this.actionTable = actionTable;
         this.decoder = new MachineDecoder(bounds);
-        this.depthWords = question.depth() == Question.ANY ? 0 : 1;
+        this.depthWords = question.depth() == ExplorationSettings.NO_DEPTH_LIMIT ? 0 : 1;
         this.machine = Machine.boot(bounds);
     }
 
     /** Decodes the depth and the specification's state, and returns the number of words that they take. */
     int decode(long[] words, int from, int length) {
         depth = depthWords == 0 ? 0 : (int) words[from];
-        machine = decoder.get(words, from + depthWords, length - depthWords);
+        machine = decoder.decode(words, from + depthWords, length - depthWords);
         return depthWords + decoder.wordsRead();
     }
 

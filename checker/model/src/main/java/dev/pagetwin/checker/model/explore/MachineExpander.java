@@ -19,7 +19,7 @@ abstract class MachineExpander implements Expander {
     /** The action with which the initial state is emitted. The engine ignores it. */
     static final int ACTION_OF_INITIAL_STATE = 0;
 
-    final Question question;
+    final ExplorationSettings question;
     final ActionTable actionTable;
     final LoadedState loaded;
     final SuccessorEncoder encoder;
@@ -27,14 +27,14 @@ abstract class MachineExpander implements Expander {
     final InvariantCoverage coverage;
 
     /** Saves most calls of {@link #checkProgress}, by finding a step that leaves less work to do. */
-    final Descent progressProof;
+    final ProgressProof progressProof;
 
-    MachineExpander(Question question, ActionTable actionTable, CheckedStateCache checkedStates) {
+    MachineExpander(ExplorationSettings question, ActionTable actionTable, CheckedStateCache checkedStates) {
         this.question = question;
         this.actionTable = actionTable;
         this.coverage = new InvariantCoverage(question.preset());
         this.checkedStates = checkedStates;
-        this.progressProof = new Descent(actionTable);
+        this.progressProof = new ProgressProof(actionTable);
         this.loaded = new LoadedState(question, actionTable);
         this.encoder = new SuccessorEncoder(question, loaded);
     }
@@ -46,7 +46,7 @@ abstract class MachineExpander implements Expander {
 
     @Override
     public @Nullable String violation() {
-        List<String> broken = coverage.judge(loaded.machine());
+        List<String> broken = coverage.invariantsBrokenIn(loaded.machine());
         return broken.isEmpty() ? null : "breaks " + String.join(", ", broken);
     }
 
@@ -62,10 +62,10 @@ abstract class MachineExpander implements Expander {
         }
         if (!stall.isProven()) {
             sink.count(CoverageCounters.PROGRESS_UNDECIDED);
-        } else if (question.wanted().test(stall.toDivergence(loaded.depth()))) {
-            sink.stalls(stall.text());
+        } else if (question.wantedFailures().test(stall.toDivergence(loaded.depth()))) {
+            sink.stateStalls(stall.text());
         } else {
-            sink.count(CoverageCounters.UNWANTED);
+            sink.count(CoverageCounters.IGNORED_FAILURES);
         }
     }
 
@@ -77,13 +77,13 @@ abstract class MachineExpander implements Expander {
         Fingerprint fingerprint = encoder.fingerprintOf(words, length);
         Canonicalizer canonicalizer = encoder.canonicalizer();
         if (canonicalizer == null) {
-            sink.next(action, fingerprint.hi(), fingerprint.lo(), words, 0, length);
+            sink.successor(action, fingerprint.hi(), fingerprint.lo(), words, 0, length);
             return;
         }
-        if (!checkedStates.has(fingerprint)) {
-            Fingerprint key = encoder.keyOf(canonicalizer.code(/* hidden= */ null));
+        if (!checkedStates.lookUp(fingerprint)) {
+            Fingerprint key = encoder.keyOf(canonicalizer.canonicalEncoding(/* hidden= */ null));
             checkedStates.add(fingerprint, key.hi(), key.lo());
         }
-        sink.next(action, checkedStates.hi(), checkedStates.lo(), words, 0, length);
+        sink.successor(action, checkedStates.keyHi(), checkedStates.keyLo(), words, 0, length);
     }
 }

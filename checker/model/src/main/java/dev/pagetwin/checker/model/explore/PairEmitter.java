@@ -46,7 +46,7 @@ final class PairEmitter {
 
     /** Whether the encoded successor is in the cache of checked states. */
     boolean lookUpInCache() {
-        return checkedStates.has(fingerprint);
+        return checkedStates.lookUp(fingerprint);
     }
 
     /**
@@ -59,12 +59,12 @@ final class PairEmitter {
             Fingerprint key = computeKey();
             checkedStates.add(fingerprint, key.hi(), key.lo());
         }
-        sink.next(action, checkedStates.hi(), checkedStates.lo(), words, 0, length);
+        sink.successor(action, checkedStates.keyHi(), checkedStates.keyLo(), words, 0, length);
     }
 
     void emitWithoutCaching(int action, Sink sink) {
         Fingerprint key = computeKey();
-        sink.next(action, key.hi(), key.lo(), words, 0, length);
+        sink.successor(action, key.hi(), key.lo(), words, 0, length);
     }
 
     /**
@@ -73,6 +73,6 @@ final class PairEmitter {
      */
     private Fingerprint computeKey() {
         Canonicalizer canonicalizer = specEncoder.canonicalizer();
-        return canonicalizer == null ? fingerprint : specEncoder.keyOf(symmetry.canonicalCode(canonicalizer));
+        return canonicalizer == null ? fingerprint : specEncoder.keyOf(symmetry.canonicalEncoding(canonicalizer));
     }
 }

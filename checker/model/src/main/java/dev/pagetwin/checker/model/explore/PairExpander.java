@@ -34,7 +34,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       they were rejected too and changed nothing.
  *   <li>It takes each allowed operation on both, and has {@link PairStepJudge} compare them and emit the successor.
  *   <li>It takes <em>variants</em> of the operation: with each allocation failing in turn, and with an access of
- *       another CPU racing at each PTE read and write (see {@link RacedSteps}).
+ *       another CPU racing at each PTE read and write (see {@link RacedStepRunner}).
  *   <li>It checks that the state can make progress: its calls can finish, and its memory can be freed.
  * </ol>
  */
@@ -47,7 +47,7 @@ final class PairExpander extends MachineExpander {
 
     private final QuickChecks quick;
     private final PairStepJudge judge;
-    private final RacedSteps racedSteps;
+    private final RacedStepRunner racedSteps;
     private final Machine bootMachine;
 
     /** For each action, the ordinal of its rejection in the loaded state, or {@link QuickChecks#ENABLED}. */
@@ -64,7 +64,7 @@ final class PairExpander extends MachineExpander {
      *     reduction cannot renumber them; null if the design does not declare these kinds
      */
     PairExpander(
-            Question question,
+            ExplorationSettings question,
             ActionTable actionTable,
             Design design,
             @Nullable BitSet storedIds,
@@ -86,11 +86,11 @@ final class PairExpander extends MachineExpander {
                 new PairSearchParts(question, actionTable, loaded, kernel, impl, quick, coverage, progressProof);
         PairSymmetry symmetry = new PairSymmetry(bounds, bootedKernel, impl, storedIds);
         this.judge = new PairStepJudge(parts, design, new PairEmitter(encoder, symmetry, checkedStates));
-        this.racedSteps = new RacedSteps(parts, judge);
+        this.racedSteps = new RacedStepRunner(parts, judge);
     }
 
     @Override
-    public void initial(Sink sink) {
+    public void emitInitialStates(Sink sink) {
         loaded.moveBeforeInitialState();
         judge.emitInitialState(bootMachine, kernel.restoreBootState(), sink);
     }
@@ -117,7 +117,7 @@ final class PairExpander extends MachineExpander {
     /** @throws Unsupported if the design's state differs after it is saved and loaded */
     @Override
     public void expand(Sink sink) {
-        coverage.count(loaded.machine(), sink);
+        coverage.countState(loaded.machine(), sink);
         countDesignConditions(sink);
         if (!kernel.isInLoadedState()) {
             throw new Unsupported(
@@ -130,22 +130,22 @@ final class PairExpander extends MachineExpander {
         }
         boolean isAtDepthLimit = loaded.depth() == question.depth();
         if (isAtDepthLimit) {
-            sink.count(CoverageCounters.CUT);
+            sink.count(CoverageCounters.STATES_AT_DEPTH_LIMIT);
             return;
         }
         racedSteps.beginState();
-        progressProof.begin(loaded.machine(), sink);
+        progressProof.beginState(loaded.machine(), sink);
         // This call also fills in the array of rejections.
         boolean rejectsAlike = actionTable.rejectsAlike(quick, loaded.machine(), rejections);
         if (!rejectsAlike || !kernel.isInLoadedState()) {
             checkEachRejection(sink);
         }
         takeEnabledActions(sink);
-        if (!alwaysChecksProgress && !progressProof.isFound()) {
+        if (!alwaysChecksProgress && !progressProof.isProven()) {
             checkProgress(sink);
         }
         if (!judge.hasSeenChange()) {
-            sink.count(CoverageCounters.STUCK);
+            sink.count(CoverageCounters.STUCK_STATES);
         }
     }
 
@@ -161,7 +161,7 @@ final class PairExpander extends MachineExpander {
                     takeWithEachAllocationFailing(action, save, sink);
                 }
             } else {
-                sink.count(CoverageCounters.rejection(actionTable.kind(action), rejections[action]));
+                sink.count(CoverageCounters.indexOfRejection(actionTable.kind(action), rejections[action]));
             }
         }
     }
@@ -171,7 +171,7 @@ final class PairExpander extends MachineExpander {
      * the search.
      */
     private void countDesignConditions(Sink sink) {
-        int counter = CoverageCounters.SOMETIMES;
+        int counter = CoverageCounters.FIRST_DESIGN_CONDITION;
         for (boolean holds : impl.ownProperties().conditionsReached(loaded.machine()).values()) {
             if (holds) {
                 sink.count(counter);
@@ -224,15 +224,15 @@ final class PairExpander extends MachineExpander {
         Outcome spec = op.step(loaded.machine());
         // Run the step on the implementation, and check its result and its hardware events. If they are correct, this
         // gives a bit mask of the monitors (rules about hardware events) that have applied.
-        int appliedMonitors = quick.runAndCheckEvents(actionTable.get(action), op, loaded.machine(), spec.result());
+        int appliedMonitors = quick.runAndCheckEvents(actionTable.binding(action), op, loaded.machine(), spec.result());
         if (!loaded.isTakingVariant()) {
             allocationsOfAction = impl.allocationsOfLastStep();
         }
         // Find the races now, before further steps overwrite the record of this step.
-        RacedSteps.OpenRaces races = racedSteps.racesOfLastStep();
+        RacedStepRunner.OpenRaces races = racedSteps.racesOfLastStep();
         if (appliedMonitors != QuickChecks.WRONG && judge.emitIfQuickChecksPass(action, spec, sink)) {
             CoverageCounters.countMonitors(appliedMonitors, sink);
-            progressProof.see(loaded.machine(), action, spec.machine());
+            progressProof.noteTransition(loaded.machine(), action, spec.machine());
         } else {
             judge.setHasSeenChange(true);
             boolean isAcceptedAsRefinement = judge.judgeInFull(action, sink);
@@ -285,7 +285,7 @@ final class PairExpander extends MachineExpander {
     private int countAllocationsOf(int action, Op save) {
         kernel.restore();
         kernel.setMayHaveChanged(true);
-        quick.runAndCheckEvents(actionTable.get(action), save, loaded.machine(), save.step(loaded.machine()).result());
+        quick.runAndCheckEvents(actionTable.binding(action), save, loaded.machine(), save.step(loaded.machine()).result());
         return impl.allocationsOfLastStep();
     }
 }

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Presents a {@link Question}, the parameters of a search, to the search engine as a {@link Model}. A state of the
+ * Presents a {@link ExplorationSettings}, the parameters of a search, to the search engine as a {@link Model}. A state of the
  * search holds the specification's state. If the question names a design, it also holds the implementation's state.
  * {@link SpecExpander} or {@link PairExpander} computes the successors.
  */
@@ -21,7 +21,7 @@ public final class PairModel implements Model {
     private static final int MAX_CHECKED_STATES =
             (int) Math.min(1 << 26, Long.highestOneBit(Runtime.getRuntime().maxMemory() / 16 / 32));
 
-    private final Question question;
+    private final ExplorationSettings question;
     private final ActionTable actionTable;
     private final List<String> actions;
     private final List<String> counters;
@@ -37,23 +37,23 @@ public final class PairModel implements Model {
      * @throws IllegalArgumentException if the preset has too many operations
      * @throws BadInput if the design declares a symmetry that it lacks
      */
-    public PairModel(Question question) {
+    public PairModel(ExplorationSettings question) {
         this(question, MAX_CHECKED_STATES);
     }
 
     /** @param capacity the capacity of the cache of compared states, a power of two; does not affect counts */
-    PairModel(Question question, int capacity) {
+    PairModel(ExplorationSettings question, int capacity) {
         this.checkedStates = new CheckedStateCache(capacity);
         this.question = question;
         this.actionTable = new ActionTable(question.preset());
         this.actions = actionTable.names();
         Design design = question.design();
         if (question.symmetry() && design != null && design.declaresSymmetry()) {
-            this.storedIds = DeclaredSymmetry.storedIds(question, design, actionTable);
+            this.storedIds = DeclaredSymmetryCheck.testAndFindStoredIds(question, design, actionTable);
         } else {
             this.storedIds = null;
         }
-        this.counters = Stream.concat(CoverageCounters.NAMES.stream(), question.sometimes().stream())
+        this.counters = Stream.concat(CoverageCounters.NAMES.stream(), question.designConditions().stream())
                 .toList();
     }
 
@@ -61,7 +61,7 @@ public final class PairModel implements Model {
     public String name() {
         Design design = question.design();
         String sides = design == null ? "specification" : "specification and " + design.name();
-        String depth = question.depth() == Question.ANY ? "" : ", " + question.depth() + " steps";
+        String depth = question.depth() == ExplorationSettings.NO_DEPTH_LIMIT ? "" : ", " + question.depth() + " steps";
         return question.preset().name() + " " + question.preset().bounds() + ", " + actionTable.size() + " operations, "
                 + sides + ", symmetry " + (question.symmetry() ? "on" : "off") + depth;
     }
@@ -112,6 +112,6 @@ public final class PairModel implements Model {
 
     /** The operations of a trace, with their races and failing allocations. */
     List<Op> steps(ShortestTrace trace) {
-        return StepFinder.stepsOf(trace, newExpander());
+        return TraceVariantFinder.stepsOf(trace, newExpander());
     }
 }

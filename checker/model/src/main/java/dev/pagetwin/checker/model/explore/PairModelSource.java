@@ -9,7 +9,7 @@ import dev.pagetwin.spec.preset.Presets;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A serialisable {@link Question} for remote workers.
+ * A serialisable {@link ExplorationSettings} for remote workers.
  *
  * @param preset the preset name
  * @param design the implementation under test, or null for the specification alone
@@ -36,13 +36,13 @@ public record PairModelSource(
     }
 
     /** Resolves the names into search parameters. */
-    public Question question() {
+    public ExplorationSettings question() {
         Preset named = Presets.get(preset);
         DesignName wanted = design;
         Preset fitting = fits.bug() == null
                 ? DesignPresets.forExhaustiveSearch(named, fits.design())
                 : DesignPresets.withProfileOfDesign(named, fits.design());
-        Question unbounded = new Question(
+        ExplorationSettings unbounded = new ExplorationSettings(
                 fitting,
                 wanted == null ? null : wanted.design(),
                 fits.compare(),

@@ -5,18 +5,18 @@ import dev.pagetwin.checker.model.twin.QuickChecks;
 
 /**
  * The objects of one search thread that a {@link PairExpander} shares with its {@link PairStepJudge} and its
- * {@link RacedSteps}.
+ * {@link RacedStepRunner}.
  *
  * @param loaded the specification's half of the state that is being expanded
  * @param kernel the implementation's half of that state
  * @param impl the checker's view of the kernel, through which steps are run and states are read
  */
 record PairSearchParts(
-        Question question,
+        ExplorationSettings question,
         ActionTable actionTable,
         LoadedState loaded,
         LoadedKernel kernel,
         Implementation impl,
         QuickChecks quick,
         InvariantCoverage coverage,
-        Descent progressProof) {}
+        ProgressProof progressProof) {}

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Judges a step that the implementation has just taken in an exhaustive search, and emits its successor or reports its
- * failure. {@link PairExpander} and {@link RacedSteps} call it. There are two tiers:
+ * failure. {@link PairExpander} and {@link RacedStepRunner} call it. There are two tiers:
  *
  * <ol>
  *   <li>{@link #emitIfQuickChecksPass} accepts nearly all steps cheaply.
@@ -27,14 +27,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 final class PairStepJudge {
-    private final Question question;
+    private final ExplorationSettings question;
     private final Design design;
     private final boolean allowsRefinement;
     private final ActionTable actionTable;
     private final LoadedState loaded;
     private final LoadedKernel kernel;
     private final InvariantCoverage coverage;
-    private final Descent progressProof;
+    private final ProgressProof progressProof;
     private final PairEmitter emitter;
     private final QuickChecks quick;
     private final StepChecker checker;
@@ -113,7 +113,7 @@ final class PairStepJudge {
         // Snapshots omit some of the kernel's counters, so those need a check of their own.
         if (isUnchanged && quick.hasCorrectCounters()) {
             // The action leads back to the loaded state, so there is no successor to emit.
-            sink.stays(action);
+            sink.selfLoop(action);
             return true;
         }
         hasSeenChange = hasSeenChange || !actionTable.onlyObserves(action);
@@ -122,7 +122,7 @@ final class PairStepJudge {
 
     private boolean breaksInvariant(int action, Outcome allowed, Sink sink) {
         TakenStep step = new TakenStep(loaded.machine(), loaded.currentOp(action), allowed);
-        return !coverage.judgeStep(step, sink).isEmpty();
+        return !coverage.invariantsBrokenBy(step, sink).isEmpty();
     }
 
     /**
@@ -182,10 +182,10 @@ final class PairStepJudge {
         if (divergence == null) {
             throw design.exceptionForUnrepeatedFailure();
         }
-        if (question.wanted().test(divergence)) {
-            sink.broken(action, divergence.failure().verdict());
+        if (question.wantedFailures().test(divergence)) {
+            sink.violatingTransition(action, divergence.failure().verdict());
         } else {
-            sink.count(CoverageCounters.UNWANTED);
+            sink.count(CoverageCounters.IGNORED_FAILURES);
         }
         kernel.restore();
         return false;
@@ -195,10 +195,10 @@ final class PairStepJudge {
     private void acceptRefined(int action, JudgedStep refined, @Nullable Machine refusedState, Sink sink) {
         CoverageCounters.countMonitors(oracleOfChecker.appliedMonitors(), sink);
         if (!loaded.isTakingVariant()) {
-            progressProof.see(loaded.machine(), action, refined.outcome().machine());
+            progressProof.noteTransition(loaded.machine(), action, refined.outcome().machine());
         }
         if (refined.differsFromReference()) {
-            sink.count(CoverageCounters.DIFFERING);
+            sink.count(CoverageCounters.STEPS_WITH_OTHER_CHOICE);
         }
         Snapshot snapshot = kernel.currentSnapshot();
         emitter.encode(refined.outcome().machine(), snapshot);

@@ -39,15 +39,15 @@ final class PairSymmetry {
     }
 
     /** The canonical encoding of the specification state that was encoded last, with the kernel's current state. */
-    Bits canonicalCode(Canonicalizer canonicalizer) {
+    Bits canonicalEncoding(Canonicalizer canonicalizer) {
         BitSet stored = storedIds;
         if (stored == null) {
-            return canonicalizer.code(hiddenState());
+            return canonicalizer.canonicalEncoding(hiddenState());
         }
         // The design's own state cannot be renumbered, so it is appended as it is.
-        Bits code = canonicalizer.codeKeeping(stored, impl.hiddenState());
+        Bits code = canonicalizer.canonicalEncodingKeepingIds(stored, impl.hiddenState());
         for (long word : kernel.designState().save()) {
-            code.put(word, Bits.WORD);
+            code.put(word, Bits.BITS_PER_WORD);
         }
         return code;
     }

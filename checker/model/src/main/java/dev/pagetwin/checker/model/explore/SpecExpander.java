@@ -16,12 +16,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Expands states of the specification alone, without an implementation. In each state it takes every operation that the
  * specification allows, checks the invariants of that step, and emits the successor. It also counts the rejected
- * operations, and checks progress where {@link Descent} does not prove it.
+ * operations, and checks progress where {@link ProgressProof} does not prove it.
  */
 final class SpecExpander extends MachineExpander {
     private final LivenessCheck<Machine> liveness;
 
-    SpecExpander(Question question, ActionTable actionTable, CheckedStateCache checkedStates) {
+    SpecExpander(ExplorationSettings question, ActionTable actionTable, CheckedStateCache checkedStates) {
         super(question, actionTable, checkedStates);
         this.liveness = LivenessCheck.ofSpecification(question.preset().bounds());
     }
@@ -33,36 +33,36 @@ final class SpecExpander extends MachineExpander {
     }
 
     @Override
-    public void initial(Sink sink) {
+    public void emitInitialStates(Sink sink) {
         loaded.moveBeforeInitialState();
         emitSpecification(ACTION_OF_INITIAL_STATE, Machine.boot(question.preset().bounds()), sink);
     }
 
     @Override
     public void expand(Sink sink) {
-        coverage.count(loaded.machine(), sink);
+        coverage.countState(loaded.machine(), sink);
         if (loaded.depth() == question.depth()) {
-            sink.count(CoverageCounters.CUT);
+            sink.count(CoverageCounters.STATES_AT_DEPTH_LIMIT);
             return;
         }
-        progressProof.begin(loaded.machine(), sink);
+        progressProof.beginState(loaded.machine(), sink);
         boolean isStuck = true;
         for (int action = 0; action < actionTable.size(); action++) {
             Rejection rejection = actionTable.op(action).guard(loaded.machine());
             if (rejection == null) {
                 Machine after = take(action, sink);
                 takeWithLaterFailures(action, sink);
-                progressProof.see(loaded.machine(), action, after);
+                progressProof.noteTransition(loaded.machine(), action, after);
                 isStuck = isStuck && changesNothing(action, after);
             } else {
-                sink.count(CoverageCounters.rejection(actionTable.kind(action), rejection));
+                sink.count(CoverageCounters.indexOfRejection(actionTable.kind(action), rejection));
             }
         }
-        if (!progressProof.isFound()) {
+        if (!progressProof.isProven()) {
             checkProgress(sink);
         }
         if (isStuck) {
-            sink.count(CoverageCounters.STUCK);
+            sink.count(CoverageCounters.STUCK_STATES);
         }
     }
 
@@ -74,11 +74,11 @@ final class SpecExpander extends MachineExpander {
     private Machine take(int action, Sink sink) {
         Op op = loaded.currentOp(action);
         TakenStep step = new TakenStep(loaded.machine(), op, op.step(loaded.machine()));
-        List<String> broken = coverage.judgeStep(step, sink);
+        List<String> broken = coverage.invariantsBrokenBy(step, sink);
         if (broken.isEmpty()) {
             emitSpecification(action, step.after(), sink);
         } else {
-            sink.broken(action, "breaks " + String.join(", ", broken));
+            sink.violatingTransition(action, "breaks " + String.join(", ", broken));
         }
         return step.after();
     }

@@ -27,13 +27,13 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
     abstract boolean isExplained(int action, TakenStep step, S before, S after, Sink sink);
 
     @Override
-    public final void initial(Sink sink) {
+    public final void emitInitialStates(Sink sink) {
         emitSpecification(ACTION_OF_INITIAL_STATE, Machine.boot(question.preset().bounds()), sink);
     }
 
     @Override
     public @Nullable String violation() {
-        return TieModel.violationOf(coreOf(loaded.machine()));
+        return TieModel.coreInvariantViolation(coreOf(loaded.machine()));
     }
 
     /** A tie does not check progress. */
@@ -50,7 +50,7 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
             try {
                 step = take(actionTable.op(action));
             } catch (RuntimeException e) {
-                sink.broken(action, "throws " + e);
+                sink.violatingTransition(action, "throws " + e);
                 continue;
             }
             if (step == null) {
@@ -60,7 +60,7 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
             if (isExplained(action, step, before, after, sink)) {
                 emitSpecification(action, step.after(), sink);
             } else {
-                sink.broken(action, TieModel.LEAVES_THE_CORE);
+                sink.violatingTransition(action, TieModel.LEAVES_THE_CORE);
             }
         }
     }

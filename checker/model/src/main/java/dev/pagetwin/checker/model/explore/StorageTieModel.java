@@ -26,7 +26,7 @@ public final class StorageTieModel extends TieModel {
 
     /** @throws IllegalArgumentException unless the tie {@link #covers} the preset */
     public StorageTieModel(Preset preset) {
-        super(Question.all(preset, /* design= */ null, /* symmetry= */ true), DynamicTagStorage.class, covers(preset));
+        super(ExplorationSettings.wholePreset(preset, /* design= */ null, /* symmetry= */ true), DynamicTagStorage.class, covers(preset));
     }
 
     /** Whether the preset lends tag storage to the page allocator. With {@code claim=always} it never does. */
@@ -58,7 +58,7 @@ public final class StorageTieModel extends TieModel {
 
         @Override
         DynamicTagStorage coreOf(Machine state) {
-            return StorageStates.of(state);
+            return StorageStates.coreViewOf(state);
         }
 
         @Override

@@ -28,7 +28,7 @@ final class SuccessorEncoder {
     private final Fingerprint fingerprint = new Fingerprint();
     private final Fingerprint key = new Fingerprint();
 
-    SuccessorEncoder(Question question, LoadedState loaded) {
+    SuccessorEncoder(ExplorationSettings question, LoadedState loaded) {
         Bounds bounds = question.preset().bounds();
         this.loaded = loaded;
         this.encoder = new MachineEncoder(bounds, bits);
@@ -39,15 +39,15 @@ final class SuccessorEncoder {
     Bits encode(Machine successor) {
         bits.clear();
         if (loaded.depthWords() == 1) {
-            bits.put(loaded.successorDepth(), Bits.WORD);
+            bits.put(loaded.successorDepth(), Bits.BITS_PER_WORD);
         }
-        encoder.put(successor);
+        encoder.encode(successor);
         return bits;
     }
 
     /** Hashes the first {@code length} words, without the depth. */
     Fingerprint fingerprintOf(long[] words, int length) {
-        fingerprint.of(words, loaded.depthWords(), length - loaded.depthWords());
+        fingerprint.compute(words, loaded.depthWords(), length - loaded.depthWords());
         return fingerprint;
     }
 
@@ -58,7 +58,7 @@ final class SuccessorEncoder {
     }
 
     Fingerprint keyOf(Bits canonicalEncoding) {
-        key.of(canonicalEncoding.array(), 0, canonicalEncoding.words());
+        key.compute(canonicalEncoding.array(), 0, canonicalEncoding.words());
         return key;
     }
 }

@@ -33,12 +33,12 @@ public final class SwapTieModel extends TieModel {
     /** @throws IllegalArgumentException unless the {@link SwapTable} covers the preset */
     public SwapTieModel(Preset preset) {
         super(
-                Question.all(preset, /* design= */ null, /* symmetry= */ true),
+                ExplorationSettings.wholePreset(preset, /* design= */ null, /* symmetry= */ true),
                 TaggedSwap.class,
                 SwapTable.covers(preset));
         List<Op> ops =
                 IntStream.range(0, actionTable.size()).mapToObj(actionTable::op).toList();
-        this.explainers = SwapExplainer.of(ops, preset.bounds());
+        this.explainers = SwapExplainer.forOperations(ops, preset.bounds());
         for (Op op : ops) {
             String operation = Ops.kindOf(op).name();
             List<String> names = SwapTable.sequencesOf(operation).stream()
@@ -74,13 +74,13 @@ public final class SwapTieModel extends TieModel {
 
         @Override
         TaggedSwap coreOf(Machine state) {
-            return SwapStates.of(state);
+            return SwapStates.coreViewOf(state);
         }
 
         @Override
         public @Nullable String violation() {
             TaggedSwap core = coreOf(loaded.machine());
-            return SwapStates.agreeOnSlots(loaded.machine(), core) ? violationOf(core) : LEAVES_THE_CORE;
+            return SwapStates.agreeOnSlots(loaded.machine(), core) ? coreInvariantViolation(core) : LEAVES_THE_CORE;
         }
 
         @Override

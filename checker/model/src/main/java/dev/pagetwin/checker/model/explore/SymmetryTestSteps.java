@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Draws the short random sequences of operations with which {@link DeclaredSymmetry} tests a design. The specification
+ * Draws the short random sequences of operations with which {@link DeclaredSymmetryCheck} tests a design. The specification
  * allows each step. Even a short run should get pages through swap. So each draw prefers a kind of operation that was
  * seldom taken, and never picks a step that changes nothing.
  */

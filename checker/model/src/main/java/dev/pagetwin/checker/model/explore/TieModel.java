@@ -20,12 +20,12 @@ public abstract class TieModel implements Model {
 
     private static final int CACHED_STATES = 1 << 18;
 
-    final Question question;
+    final ExplorationSettings question;
     final ActionTable actionTable;
     final CheckedStateCache cache = new CheckedStateCache(CACHED_STATES);
 
     /** @throws IllegalArgumentException if the tie does not cover the preset */
-    TieModel(Question question, Class<? extends Record> core, boolean coversPreset) {
+    TieModel(ExplorationSettings question, Class<? extends Record> core, boolean coversPreset) {
         if (!coversPreset) {
             throw new IllegalArgumentException(core.getSimpleName() + " does not describe "
                     + question.preset().name());
@@ -58,11 +58,11 @@ public abstract class TieModel implements Model {
 
     /** The operations of a trace, with their races. */
     public final List<Op> steps(ShortestTrace trace) {
-        return StepFinder.stepsOf(trace, newExpander());
+        return TraceVariantFinder.stepsOf(trace, newExpander());
     }
 
     /** The violation if a state of a core breaks an invariant, or null. */
-    static @Nullable String violationOf(Record core) {
+    static @Nullable String coreInvariantViolation(Record core) {
         String broken = CoreRecords.brokenInvariant(core);
         return broken == null ? null : "breaks " + broken;
     }

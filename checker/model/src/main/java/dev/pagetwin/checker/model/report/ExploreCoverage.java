@@ -17,7 +17,7 @@ import java.util.function.Function;
 public record ExploreCoverage(List<ExplorationResult> rows) {
     /** The enabled operations that ran in no preset. */
     public List<String> operationsNeverRun() {
-        return namesNeverCounted(ExplorationResult::taken);
+        return namesNeverCounted(ExplorationResult::countsByOperation);
     }
 
     /**
@@ -35,17 +35,17 @@ public record ExploreCoverage(List<ExplorationResult> rows) {
      * The specification rejects an operation for one of several reasons. This lists the reasons that never occurred.
      */
     public List<String> rejectionsNeverGiven() {
-        return namesNeverCounted(ExplorationResult::rejections);
+        return namesNeverCounted(ExplorationResult::countsByRejection);
     }
 
     /** The number of possible reasons for rejecting an operation. */
     int rejectionReasonCount() {
-        return sumOverPresets(ExplorationResult::rejections).size();
+        return sumOverPresets(ExplorationResult::countsByRejection).size();
     }
 
     /** How often the precondition of each property held, in all presets. */
     public Map<String, Long> preconditions() {
-        return new TreeMap<>(sumOverPresets(ExplorationResult::preconditions));
+        return new TreeMap<>(sumOverPresets(ExplorationResult::countsByPrecondition));
     }
 
     /** Coverage counters, summed over all presets. */
@@ -62,7 +62,7 @@ public record ExploreCoverage(List<ExplorationResult> rows) {
 
     /** The names whose count is 0 in every preset. */
     private List<String> namesNeverCounted(Function<ExplorationResult, Map<String, Long>> counts) {
-        return ExplorationResult.withoutCount(sumOverPresets(counts));
+        return ExplorationResult.namesWithZeroCount(sumOverPresets(counts));
     }
 
     /** Adds up the counts of all presets, by name. */

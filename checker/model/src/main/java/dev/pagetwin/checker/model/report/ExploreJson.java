@@ -97,24 +97,24 @@ record ExploreJson(
         static PresetJson of(ExplorationResult row) {
             SearchResult outcome = row.outcome();
             return new PresetJson(
-                    row.question().preset().name(),
+                    row.settings().preset().name(),
                     row.isExhausted(),
                     outcome.distinct(),
                     outcome.transitions(),
                     row.depth(),
-                    row.question().preset().features().isEmpty() ? null : row.together(),
+                    row.settings().preset().features().isEmpty() ? null : row.statesWithFeaturesTogether(),
                     outcome.levels(),
-                    row.stuck(),
+                    row.stuckStates(),
                     new ProgressJson(
                             row.provesProgress(),
-                            row.tested(Liveness.CALLS_FINISH),
-                            row.tested(Liveness.TEARDOWN_FREES_ALL),
-                            row.progressSearched(),
-                            row.progressUndecided()),
-                    row.unwanted(),
+                            row.statesThatTested(Liveness.CALLS_FINISH),
+                            row.statesThatTested(Liveness.TEARDOWN_FREES_ALL),
+                            row.statesWithProgressSearch(),
+                            row.statesWithProgressUndecided()),
+                    row.ignoredFailures(),
                     outcome.collisionOdds(),
                     outcome.reason(),
-                    row.taken(),
+                    row.countsByOperation(),
                     NeverReached.of(row),
                     outcome.actions());
         }
@@ -139,7 +139,7 @@ record ExploreJson(
     record Timing(double seconds, Map<String, PresetTiming> presets) {
         static Timing of(List<ExplorationResult> rows) {
             Map<String, PresetTiming> presets = new LinkedHashMap<>();
-            rows.forEach(row -> presets.put(row.question().preset().name(), PresetTiming.of(row)));
+            rows.forEach(row -> presets.put(row.settings().preset().name(), PresetTiming.of(row)));
             long nanos = rows.stream().mapToLong(ExplorationResult::nanos).sum();
             return new Timing(Json.seconds(nanos), presets);
         }
@@ -151,7 +151,7 @@ record ExploreJson(
                     Json.seconds(row.nanos()),
                     ExploreReport.perSecond(row.outcome().distinct(), row),
                     ExploreReport.perSecond(row.outcome().transitions(), row),
-                    row.bytes());
+                    row.peakBytes());
         }
     }
 }

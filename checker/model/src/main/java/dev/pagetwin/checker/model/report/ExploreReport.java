@@ -71,7 +71,7 @@ public record ExploreReport(
 
     /** The steps of a row's failing run are null if the row has not failed. */
     private static boolean isFailure(ExplorationResult row) {
-        return row.failing() != null;
+        return row.failingSteps() != null;
     }
 
     private static long statesVisited(ExplorationResult row) {
@@ -102,9 +102,9 @@ public record ExploreReport(
     private String describeFailure() {
         ExplorationResult last = rows.get(rows.size() - 1);
         // A failure of the specification itself has no counterexample, so take the steps from the row.
-        List<?> ops = counterexample == null ? last.failing() : counterexample.steps();
+        List<?> ops = counterexample == null ? last.failingSteps() : counterexample.steps();
         String steps = Phrases.count(ops == null ? 0 : ops.size(), "step");
-        String where = last.question().preset().name() + " in " + steps;
+        String where = last.settings().preset().name() + " in " + steps;
         String breaks = counterexample == null ? "" : ", " + counterexample.divergence().brief();
         return where + breaks + (cexFileName == null ? "" : "; see " + cexFileName);
     }
@@ -152,7 +152,7 @@ public record ExploreReport(
 
     /** The verdict on one preset. */
     TestResult resultOfPreset(ExplorationResult row) {
-        String name = row.question().preset().name();
+        String name = row.settings().preset().name();
         return ModelVerdicts.judge(
                 isFailure(row)
                         ? new Diverged(name, describeFailure())
@@ -168,20 +168,20 @@ public record ExploreReport(
         }
         // A widened preset has been made larger to reach some goal, such as two pages in swap at once. wideStates()
         // counts the states that meet that goal.
-        Widening widening = row.question().preset().widening();
-        if (widening != null && row.isExhausted() && row.wideStates() == 0) {
+        Widening widening = row.settings().preset().widening();
+        if (widening != null && row.isExhausted() && row.statesMeetingWideningGoal() == 0) {
             gaps.add("it never had " + widening.goal());
         }
         if (!row.isExhausted()) {
             gaps.add(describeLimit(row));
         }
         // The progress check searches for a way to finish all calls and free all memory, and may give up.
-        if (row.progressUndecided() > 0) {
-            gaps.add("the progress check gave up in " + Phrases.count(row.progressUndecided(), "state"));
+        if (row.statesWithProgressUndecided() > 0) {
+            gaps.add("the progress check gave up in " + Phrases.count(row.statesWithProgressUndecided(), "state"));
         }
         // The search was looking for one particular failure, and has ignored failures of other kinds.
-        if (row.unwanted() > 0) {
-            gaps.add(Phrases.count(row.unwanted(), "divergence") + " of another kind");
+        if (row.ignoredFailures() > 0) {
+            gaps.add(Phrases.count(row.ignoredFailures(), "divergence") + " of another kind");
         }
         if (!enabledButNeverRun(row).isEmpty()) {
             gaps.add("enabled but never run: " + String.join(", ", enabledButNeverRun(row)));
@@ -199,7 +199,7 @@ public record ExploreReport(
         // The reason is null if nothing has stopped the search early, so that only the depth limit has cut it.
         String reason = row.outcome().reason();
         return reason == null
-                ? "the depth of " + row.question().depth() + " steps was reached"
+                ? "the depth of " + row.settings().depth() + " steps was reached"
                 : "stopped at depth " + row.depth() + ", " + reason;
     }
 
@@ -224,16 +224,16 @@ public record ExploreReport(
 
     /** The names of the broken monitors that do not fail a run, but ask a person to review the design. */
     public List<String> monitorsForReview() {
-        return rows.stream().flatMap(row -> row.forReview().stream()).distinct().toList();
+        return rows.stream().flatMap(row -> row.monitorsBrokenForReview().stream()).distinct().toList();
     }
 
     /** The trace of a violation in the specification itself, which has no counterexample file. */
     public List<String> traceOfSpecification() {
         List<String> lines = new ArrayList<>();
         for (ExplorationResult row : rows) {
-            List<Op> failing = row.failing();
+            List<Op> failing = row.failingSteps();
             SearchResult.Violation violation = row.outcome().violation();
-            boolean isOfSpecificationAlone = row.question().design() == null;
+            boolean isOfSpecificationAlone = row.settings().design() == null;
             if (failing != null && violation != null && isOfSpecificationAlone) {
                 lines.add(violation.property());
                 failing.forEach(op -> lines.add("  " + OpText.of(op)));

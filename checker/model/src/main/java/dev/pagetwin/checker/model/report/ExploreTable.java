@@ -32,7 +32,7 @@ public final class ExploreTable {
 
     /** Appends the row of a preset. */
     public void add(ExplorationResult row) {
-        Preset preset = row.question().preset();
+        Preset preset = row.settings().preset();
         explored.add(preset.name());
         finished.append(line(
                 preset.name(),
@@ -40,7 +40,7 @@ public final class ExploreTable {
                 row.outcome().distinct(),
                 row.outcome().transitions(),
                 row.depth(),
-                preset.features().isEmpty() ? "-" : row.together(),
+                preset.features().isEmpty() ? "-" : row.statesWithFeaturesTogether(),
                 result(row)));
     }
 
@@ -64,7 +64,7 @@ public final class ExploreTable {
     private String result(ExplorationResult row) {
         ExploreReport report = new ExploreReport("", List.of(), strict, List.of(row), null, null, List.of(), List.of());
         List<String> gaps = report.gaps(row);
-        return row.failing() != null || gaps.isEmpty()
+        return row.failingSteps() != null || gaps.isEmpty()
                 ? report.describeOutcome(row)
                 : report.resultOfPreset(row).verdict() + ": " + String.join("; ", gaps);
     }

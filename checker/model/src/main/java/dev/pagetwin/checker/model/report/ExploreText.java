@@ -59,10 +59,10 @@ final class ExploreText {
             // A busy state has work in progress, and an idle state has none.
             // tested() counts the states in which a property was checked.
             long busy = proven.stream()
-                    .mapToLong(row -> row.tested(Liveness.CALLS_FINISH))
+                    .mapToLong(row -> row.statesThatTested(Liveness.CALLS_FINISH))
                     .sum();
             long idle = proven.stream()
-                    .mapToLong(row -> row.tested(Liveness.TEARDOWN_FREES_ALL))
+                    .mapToLong(row -> row.statesThatTested(Liveness.TEARDOWN_FREES_ALL))
                     .sum();
             lines.add("progress: calls can finish from " + Phrases.count(busy, "busy state")
                     + ", and teardown frees all memory from " + Phrases.count(idle, "idle state")
@@ -96,16 +96,16 @@ final class ExploreText {
         for (ExplorationResult row : report.rows()) {
             SearchResult outcome = row.outcome();
             table.row(
-                    row.question().preset().name(),
+                    row.settings().preset().name(),
                     report.describeOutcome(row),
                     outcome.distinct(),
                     outcome.transitions(),
                     row.depth(),
-                    row.question().preset().features().isEmpty() ? "-" : row.together(),
-                    row.stuck(),
+                    row.settings().preset().features().isEmpty() ? "-" : row.statesWithFeaturesTogether(),
+                    row.stuckStates(),
                     ExploreReport.perSecond(outcome.distinct(), row),
                     ExploreReport.perSecond(outcome.transitions(), row),
-                    row.bytes() / Math.max(1, outcome.distinct()),
+                    row.peakBytes() / Math.max(1, outcome.distinct()),
                     formatCollisionOdds(outcome.collisionOdds()));
         }
         return table.lines(Colours.PLAIN);
@@ -117,7 +117,7 @@ final class ExploreText {
                 new Table("not reached in", ">operations", ">arguments", ">preconditions", ">races", ">rejections");
         for (ExplorationResult row : report.rows()) {
             table.row(
-                    row.question().preset().name(),
+                    row.settings().preset().name(),
                     row.operationsNeverTaken().size(),
                     row.argumentsNeverTaken().size(),
                     row.preconditionsNeverMet().size(),
@@ -130,7 +130,7 @@ final class ExploreText {
     private String argumentsNeverTaken() {
         String neverTaken = report.rows().stream()
                 .filter(row -> !row.argumentsNeverTaken().isEmpty())
-                .map(row -> row.question().preset().name() + ": " + String.join(", ", row.argumentsNeverTaken()))
+                .map(row -> row.settings().preset().name() + ": " + String.join(", ", row.argumentsNeverTaken()))
                 .collect(Collectors.joining("; "));
         return neverTaken.isEmpty() ? "none" : neverTaken;
     }

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
@@ -71,10 +71,10 @@ class ConsideredDesignsTest {
     }
 
     static void check(String preset) throws IOException {
-        Question question = Question.all(
+        ExplorationSettings question = ExplorationSettings.wholePreset(
                 Objects.requireNonNull(Presets.named(preset)), Mte2020Design.CACHED, /* symmetry= */ false);
-        ExplorationResult explored = Exploration.of(question, Options.defaults());
-        assertThat(explored.failing()).isNull();
+        ExplorationResult explored = Exploration.run(question, Options.defaults());
+        assertThat(explored.failingSteps()).isNull();
         assertThat(explored.isExhausted()).isTrue();
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Presets;
@@ -21,9 +21,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class TagStorageDesignTest {
     private static @Nullable Integer divergesAfter(Design design, String preset) throws IOException {
-        Question question = Question.all(Objects.requireNonNull(Presets.named(preset)), design, /* symmetry= */ true);
-        ExplorationResult explored = Exploration.of(question, Options.defaults());
-        List<?> failing = explored.failing();
+        ExplorationSettings question = ExplorationSettings.wholePreset(Objects.requireNonNull(Presets.named(preset)), design, /* symmetry= */ true);
+        ExplorationResult explored = Exploration.run(question, Options.defaults());
+        List<?> failing = explored.failingSteps();
         return failing == null ? null : failing.size();
     }
 

@@ -48,13 +48,13 @@ class BugsExploredTest {
     static List<Op> found(SeededBug bug) throws IOException {
         int steps = bug.shortest();
         boolean races = Files.readString(bug.file()).contains(" race=");
-        Question question = Question.all(
+        ExplorationSettings question = ExplorationSettings.wholePreset(
                         races ? preset(bug) : preset(bug).withoutRaces(),
                         bug.design(),
                         bug.design().savesTagsBySlot())
                 .onlyMatching(bug::shownBy)
-                .within(steps);
-        List<Op> failing = Exploration.of(question, Options.defaults()).failing();
+                .withDepthLimit(steps);
+        List<Op> failing = Exploration.run(question, Options.defaults()).failingSteps();
         assertThat(failing).as(bug.id()).isNotNull().hasSize(steps);
         return Objects.requireNonNull(failing);
     }
@@ -63,26 +63,26 @@ class BugsExploredTest {
     void symmetryDoesNotLengthenCounterexamples() throws IOException {
         for (String id : List.of("cow-reuses-shared-page", "free-keeps-flag", "failed-save-leaks-tags")) {
             SeededBug bug = Objects.requireNonNull(SeededBugs.named(id));
-            Question off = Question.all(preset(bug), bug.design(), /* symmetry= */ false)
+            ExplorationSettings off = ExplorationSettings.wholePreset(preset(bug), bug.design(), /* symmetry= */ false)
                     .onlyMatching(bug::shownBy);
-            assertThat(Exploration.of(off, Options.defaults()).failing()).as(id).hasSize(bug.shortest());
+            assertThat(Exploration.run(off, Options.defaults()).failingSteps()).as(id).hasSize(bug.shortest());
         }
     }
 
     @Test
     void aCounterexampleIsProvenShortestOrShortened() throws IOException {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("fork-keeps-write"));
-        List<Op> failing = Objects.requireNonNull(Exploration.of(
-                        Question.all(preset(bug), bug.design(), /* symmetry= */ true)
+        List<Op> failing = Objects.requireNonNull(Exploration.run(
+                        ExplorationSettings.wholePreset(preset(bug), bug.design(), /* symmetry= */ true)
                                 .onlyMatching(bug::shownBy),
                         Options.defaults())
-                .failing());
+                .failingSteps());
         Counterexample shortest = ExhaustiveTraceSimplifier.toCounterexample(bug.design(), Compare.STATE, bug, preset(bug), failing);
         assertThat(shortest.minimal().text()).isEqualTo(bug.shortest() + " steps, shortest possible");
         assertThat(bug.shownBy(shortest.divergence())).isTrue();
         ShortestRunProof proof = new ShortestRunProof(shortest, bug.design());
-        ExplorationResult answer = Exploration.of(proof.searchForShorterRun(true), Options.defaults());
-        assertThat(answer.failing()).isNull();
+        ExplorationResult answer = Exploration.run(proof.searchForShorterRun(true), Options.defaults());
+        assertThat(answer.failingSteps()).isNull();
         assertThat(proof.shortestCounterexample(answer)).isEqualTo(shortest);
         Set<Op> alphabet = new HashSet<>();
         preset(bug).alphabet().forEach(alphabet::addAll);
@@ -96,8 +96,8 @@ class BugsExploredTest {
         Set<String> frozen = new HashSet<>(whole.frozen());
         frozen.add("fault page=p0");
         Preset preset = new Preset(whole.name(), "not the simplest frame", whole.bounds(), whole.paths(), frozen);
-        List<Op> failing = Exploration.of(Question.all(preset, bug.design(), /* symmetry= */ false), Options.defaults())
-                .failing();
+        List<Op> failing = Exploration.run(ExplorationSettings.wholePreset(preset, bug.design(), /* symmetry= */ false), Options.defaults())
+                .failingSteps();
 
         assertThat(ExhaustiveTraceSimplifier.toCounterexample(bug.design(), Compare.STATE, null, preset, failing)
                         .ops())

@@ -58,8 +58,8 @@ class CheckedStateCacheTest {
     void countsAreCheckedOnEveryTransitionIntoAState() throws IOException {
         Design design = Reference.MTE.with(Munmap.class, Miscounting::new);
         List<Op> failing = Objects.requireNonNull(
-                Exploration.of(Question.all(PRESET, design, /* symmetry= */ true), Options.defaults())
-                        .failing());
+                Exploration.run(ExplorationSettings.wholePreset(PRESET, design, /* symmetry= */ true), Options.defaults())
+                        .failingSteps());
         Divergence found = Objects.requireNonNull(
                 Run.of(PRESET.bounds(), design, Compare.STATE, failing).divergence());
         assertThat(failing).hasSize(2);
@@ -68,14 +68,14 @@ class CheckedStateCacheTest {
 
     @Test
     void resultDoesNotDependOnCacheSizeOrWorkerCount() throws IOException {
-        Question question =
-                Question.all(PRESET, Reference.MTE, /* symmetry= */ true).within(9);
+        ExplorationSettings question =
+                ExplorationSettings.wholePreset(PRESET, Reference.MTE, /* symmetry= */ true).withDepthLimit(9);
         String withSmallCache = searchResult(question, 2, 1);
         assertThat(searchResult(question, 1 << 16, 1)).isEqualTo(withSmallCache);
         assertThat(searchResult(question, 1 << 16, 4)).isEqualTo(withSmallCache);
     }
 
-    private static String searchResult(Question question, int remembered, int workers) throws IOException {
+    private static String searchResult(ExplorationSettings question, int remembered, int workers) throws IOException {
         return new Search(
                         new PairModel(question, remembered), Options.defaults().withWorkers(workers))
                 .run()

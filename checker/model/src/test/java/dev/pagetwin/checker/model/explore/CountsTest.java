@@ -38,29 +38,29 @@ class CountsTest {
     ExplorationResult explored(String name, @Nullable Design design, boolean symmetry, Options options)
             throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named(name));
-        return Exploration.of(Question.all(preset, design, symmetry), options);
+        return Exploration.run(ExplorationSettings.wholePreset(preset, design, symmetry), options);
     }
 
     static void check(ExplorationResult explored, long states, long transitions, int depth) {
         SearchResult outcome = explored.outcome();
         assertThat(outcome.status()).isEqualTo(SearchResult.Status.EXHAUSTED);
-        assertThat(explored.failing()).isNull();
+        assertThat(explored.failingSteps()).isNull();
         assertThat(List.of(outcome.distinct(), outcome.transitions(), (long) explored.depth()))
                 .as("states, transitions, depth")
                 .containsExactly(states, transitions, (long) depth);
         assertThat(explored.provesProgress()).as("progress").isTrue();
         // A generated preset without munmap has final states: all is written, and no frame is free.
         // So has one with blocks of 16, which cannot afford the ranges of munmap.
-        Preset preset = explored.question().preset();
+        Preset preset = explored.settings().preset();
         boolean handWritten = preset.features().isEmpty();
         boolean hasMunmap = preset.operations().contains("munmap");
         if ((handWritten || hasMunmap) && preset.bounds().cont() < 16) {
-            assertThat(explored.stuck()).as("stuck states").isEqualTo(FINAL_STATES.getOrDefault(preset.name(), 0L));
+            assertThat(explored.stuckStates()).as("stuck states").isEqualTo(FINAL_STATES.getOrDefault(preset.name(), 0L));
         }
         assertThat(explored.operationsNeverTaken())
                 .as("left in but never taken")
                 .isEmpty();
-        assertThat(explored.rejections().keySet())
+        assertThat(explored.countsByRejection().keySet())
                 .as("reasons that kinds declare")
                 .containsAll(rejectionsGiven(explored));
     }
@@ -78,9 +78,9 @@ class CountsTest {
         ExplorationResult explored =
                 explored(row.preset(), Designs.reference(), /* symmetry= */ true, Options.defaults());
         check(explored, row.states(), row.transitions(), row.depth());
-        assertThat(explored.together()).as("states in which the features meet").isEqualTo(row.together());
+        assertThat(explored.statesWithFeaturesTogether()).as("states in which the features meet").isEqualTo(row.together());
         if (row.isWiderTwin()) {
-            assertThat(explored.wideStates())
+            assertThat(explored.statesMeetingWideningGoal())
                     .as("states with two pages in swap, or with three processes")
                     .isPositive();
         }
@@ -208,15 +208,15 @@ class CountsTest {
             check(other, 23750, 252294, 30);
             assertThat(other.outcome().levels()).isEqualTo(single.outcome().levels());
             assertThat(other.coverageCounts()).isEqualTo(single.coverageCounts());
-            assertThat(other.taken()).isEqualTo(single.taken());
+            assertThat(other.countsByOperation()).isEqualTo(single.countsByOperation());
         }
     }
 
     @Test
     void stopsAtTheDepthLimitAndReportsIt() throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named("tiny-unmap"));
-        ExplorationResult cut = Exploration.of(
-                Question.all(preset, Designs.reference(), /* symmetry= */ true).within(5), Options.defaults());
+        ExplorationResult cut = Exploration.run(
+                ExplorationSettings.wholePreset(preset, Designs.reference(), /* symmetry= */ true).withDepthLimit(5), Options.defaults());
         assertThat(cut.depth()).isEqualTo(5);
         assertThat(cut.isExhausted()).isFalse();
         assertThat(cut.statesAtDepthLimit())
@@ -229,8 +229,8 @@ class CountsTest {
     void reachesEnabledOperationsAndPreconditions() throws IOException {
         ExplorationResult fork =
                 explored("swap+fork+zap", Designs.reference(), /* symmetry= */ true, Options.defaults());
-        assertThat(fork.taken()).containsKeys("fork", "fork.copy-pte").doesNotContainKey("swapoff");
-        assertThat(fork.taken().get("fork.copy-pte")).isPositive();
+        assertThat(fork.countsByOperation()).containsKeys("fork", "fork.copy-pte").doesNotContainKey("swapoff");
+        assertThat(fork.countsByOperation().get("fork.copy-pte")).isPositive();
         assertThat(fork.coverageCounts().get("precondition NoLostTags")).isPositive();
         assertThat(fork.coverageCounts().get("precondition FlagAfterTags")).isPositive();
         assertThat(fork.coverageCounts().get("precondition ContpteBlockIsWhole"))

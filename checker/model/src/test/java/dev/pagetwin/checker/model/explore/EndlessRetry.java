@@ -35,7 +35,7 @@ public final class EndlessRetry {
                         return ResultCode.failed(Errno.EAGAIN);
                     }
                 });
-        return Exploration.of(
-                Question.all(LivenessTest.only(1, 1, "mmap fault"), design, /* symmetry= */ false), Options.defaults());
+        return Exploration.run(
+                ExplorationSettings.wholePreset(LivenessTest.only(1, 1, "mmap fault"), design, /* symmetry= */ false), Options.defaults());
     }
 }

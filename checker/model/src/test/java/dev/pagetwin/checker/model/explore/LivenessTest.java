@@ -62,16 +62,16 @@ class LivenessTest {
                 "test-progress", "few operations", new Bounds(1, vas, pages, 1, 1, 2, 1, Profile.DEFAULT), frozen);
     }
 
-    private static ExplorationResult explore(Question question) throws IOException {
-        return Exploration.of(question, Options.defaults());
+    private static ExplorationResult explore(ExplorationSettings question) throws IOException {
+        return Exploration.run(question, Options.defaults());
     }
 
     /** Explores by refinement, and returns the failure after a trip through its file. */
     private static Divergence failure(Preset preset, Design design) throws IOException, CexException {
         ExplorationResult result =
-                explore(Question.all(preset, design, /* symmetry= */ false).comparing(Compare.REFINEMENT));
-        assertThat(result.compare()).isEqualTo(Compare.PROGRESS);
-        String text = Counterexamples.print(ExhaustiveTraceSimplifier.toCounterexample(design, result.compare(), null, preset, result.failing()));
+                explore(ExplorationSettings.wholePreset(preset, design, /* symmetry= */ false).withCompare(Compare.REFINEMENT));
+        assertThat(result.compareForReplay()).isEqualTo(Compare.PROGRESS);
+        String text = Counterexamples.print(ExhaustiveTraceSimplifier.toCounterexample(design, result.compareForReplay(), null, preset, result.failingSteps()));
         CexFile file = new CexFile("found", text, Counterexamples.parse("found", text));
         assertThat(new Replay(Run::of).findings(file, design, Designs.reference()))
                 .isEmpty();
@@ -88,20 +88,20 @@ class LivenessTest {
     @Test
     void disabledStepsAndFullMemoryAreNoDeadlock() throws IOException {
         for (Design design : Arrays.asList(Designs.reference(), null)) {
-            ExplorationResult result = explore(Question.all(only(2, 1, BEGUN), design, /* symmetry= */ true));
+            ExplorationResult result = explore(ExplorationSettings.wholePreset(only(2, 1, BEGUN), design, /* symmetry= */ true));
             assertThat(result.provesProgress()).isTrue();
-            assertThat(result.tested(Liveness.CALLS_FINISH))
+            assertThat(result.statesThatTested(Liveness.CALLS_FINISH))
                     .isPositive()
-                    .isEqualTo(result.outcome().distinct() - result.tested(Liveness.TEARDOWN_FREES_ALL));
-            assertThat(result.tested(Liveness.TEARDOWN_FREES_ALL)).isPositive();
+                    .isEqualTo(result.outcome().distinct() - result.statesThatTested(Liveness.TEARDOWN_FREES_ALL));
+            assertThat(result.statesThatTested(Liveness.TEARDOWN_FREES_ALL)).isPositive();
         }
     }
 
     @Test
     void aDepthLimitNeitherFailsNorProves() throws IOException {
-        ExplorationResult result = explore(Question.all(SWAP_OUT, Designs.reference(), /* symmetry= */ true)
-                .within(3));
-        assertThat(result.failing()).isNull();
+        ExplorationResult result = explore(ExplorationSettings.wholePreset(SWAP_OUT, Designs.reference(), /* symmetry= */ true)
+                .withDepthLimit(3));
+        assertThat(result.failingSteps()).isNull();
         assertThat(result.provesProgress()).isFalse();
     }
 
@@ -160,8 +160,8 @@ class LivenessTest {
     @Test
     void anUnboundedRetryCountIsInconclusive() throws IOException {
         ExplorationResult result = EndlessRetry.explore();
-        assertThat(result.failing()).isNull();
-        assertThat(result.progressUndecided()).isPositive();
+        assertThat(result.failingSteps()).isNull();
+        assertThat(result.statesWithProgressUndecided()).isPositive();
         ExploreReport report = new ExploreReport(
                 "", List.of(), /* strict= */ false, List.of(result), null, null, List.of(), List.of());
         assertThat(report.verdictSentence()).startsWith("INCONCLUSIVE").contains("the progress check gave up");
@@ -176,33 +176,33 @@ class LivenessTest {
     @Tag("slow")
     void descentAndSymmetryAgreeWithACheckOfEveryState(SeededBug bug) throws IOException {
         Preset preset = Presets.get(bug.preset());
-        Question reduced = Question.all(preset, bug.design(), /* symmetry= */ true)
+        ExplorationSettings reduced = ExplorationSettings.wholePreset(preset, bug.design(), /* symmetry= */ true)
                 .onlyMatching(bug::shownBy)
-                .within(bug.shortest() + 4);
-        List<Op> trace = explore(reduced).failing();
+                .withDepthLimit(bug.shortest() + 4);
+        List<Op> trace = explore(reduced).failingSteps();
         assertThat(bug.shownBy(Run.of(preset.bounds(), bug.design(), Compare.PROGRESS, trace)
                         .divergence()))
                 .isTrue();
-        assertThat(Exploration.of(reduced, Options.defaults().withWorkers(5)).failing())
+        assertThat(Exploration.run(reduced, Options.defaults().withWorkers(5)).failingSteps())
                 .isEqualTo(trace);
 
-        Question full = Question.all(preset, bug.design(), /* symmetry= */ false)
-                .comparing(Compare.PROGRESS)
+        ExplorationSettings full = ExplorationSettings.wholePreset(preset, bug.design(), /* symmetry= */ false)
+                .withCompare(Compare.PROGRESS)
                 .onlyMatching(bug::shownBy)
-                .within(trace.size());
+                .withDepthLimit(trace.size());
         // The committed file may be shorter, by steps that the preset disables.
-        assertThat(explore(full).failing()).hasSizeBetween(bug.shortest(), trace.size());
+        assertThat(explore(full).failingSteps()).hasSizeBetween(bug.shortest(), trace.size());
     }
 
     @ParameterizedTest
     @MethodSource("seeded")
     @Tag("slow")
     void theReferencePassesACheckOfEveryState(SeededBug bug) throws IOException {
-        Question question = Question.all(Presets.get(bug.preset()), Designs.reference(), /* symmetry= */ true);
-        ExplorationResult full = explore(question.comparing(Compare.PROGRESS));
+        ExplorationSettings question = ExplorationSettings.wholePreset(Presets.get(bug.preset()), Designs.reference(), /* symmetry= */ true);
+        ExplorationResult full = explore(question.withCompare(Compare.PROGRESS));
         assertThat(full.provesProgress()).isTrue();
-        assertThat(full.progressSearched())
+        assertThat(full.statesWithProgressSearch())
                 .isEqualTo(full.outcome().distinct())
-                .isGreaterThan(explore(question).progressSearched());
+                .isGreaterThan(explore(question).statesWithProgressSearch());
     }
 }

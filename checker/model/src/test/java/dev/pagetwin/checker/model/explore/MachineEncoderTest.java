@@ -46,7 +46,7 @@ class MachineEncoderTest {
             long[] padded = new long[words.length + 5];
             Arrays.fill(padded, -1);
             System.arraycopy(words, 0, padded, 2, words.length);
-            Machine decoded = decoder.get(padded, 2, words.length + 3);
+            Machine decoded = decoder.decode(padded, 2, words.length + 3);
             assertThat(decoded).isEqualTo(machine);
             assertThat(decoder.wordsRead()).isEqualTo(words.length);
             assertThat(encode(decoded)).isEqualTo(words);
@@ -56,7 +56,7 @@ class MachineEncoderTest {
     @Test
     void refusesAMachineWithOtherBounds() {
         assertThatThrownBy(
-                        () -> new MachineEncoder(BOUNDS, new AnnotatedBits()).put(Machine.boot(BOUNDS.withOffsets(4))))
+                        () -> new MachineEncoder(BOUNDS, new AnnotatedBits()).encode(Machine.boot(BOUNDS.withOffsets(4))))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
@@ -69,7 +69,7 @@ class MachineEncoderTest {
 
     static long[] encode(Machine machine) {
         AnnotatedBits bits = new AnnotatedBits();
-        new MachineEncoder(machine.bounds(), bits).put(machine);
+        new MachineEncoder(machine.bounds(), bits).encode(machine);
         return Arrays.copyOf(bits.array(), bits.words());
     }
 

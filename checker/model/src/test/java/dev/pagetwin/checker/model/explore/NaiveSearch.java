@@ -17,10 +17,10 @@ final class NaiveSearch implements Sink {
     private final List<long[]> queue = new ArrayList<>();
     private long transitions;
 
-    static NaiveSearch of(Question question) {
+    static NaiveSearch of(ExplorationSettings question) {
         Expander expander = new PairModel(question).expander();
         NaiveSearch search = new NaiveSearch();
-        expander.initial(search);
+        expander.emitInitialStates(search);
         search.transitions = 0;
         for (int i = 0; i < search.queue.size(); i++) {
             long[] state = search.queue.get(i);
@@ -48,12 +48,12 @@ final class NaiveSearch implements Sink {
     }
 
     @Override
-    public void next(int action, long key) {
-        next(action, 0, key, new long[] {key}, 0, 1);
+    public void successor(int action, long key) {
+        successor(action, 0, key, new long[] {key}, 0, 1);
     }
 
     @Override
-    public void next(int action, long hi, long lo, long[] words, int from, int length) {
+    public void successor(int action, long hi, long lo, long[] words, int from, int length) {
         transitions++;
         long[] state = Arrays.copyOfRange(words, from, from + length);
         if (states.putIfAbsent(new Key(hi, lo), state) == null) {
@@ -62,17 +62,17 @@ final class NaiveSearch implements Sink {
     }
 
     @Override
-    public void stays(int action) {
+    public void selfLoop(int action) {
         transitions++;
     }
 
     @Override
-    public void broken(int action, String property) {
+    public void violatingTransition(int action, String property) {
         throw new AssertionError(property);
     }
 
     @Override
-    public void stalls(String reason) {
+    public void stateStalls(String reason) {
         throw new AssertionError(reason);
     }
 

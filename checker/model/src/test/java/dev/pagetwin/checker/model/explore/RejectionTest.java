@@ -54,8 +54,8 @@ class RejectionTest {
 
     private static Divergence findDivergence(Design design) throws IOException {
         List<Op> failing = Objects.requireNonNull(
-                Exploration.of(Question.all(PRESET, design, /* symmetry= */ true), Options.defaults())
-                        .failing());
+                Exploration.run(ExplorationSettings.wholePreset(PRESET, design, /* symmetry= */ true), Options.defaults())
+                        .failingSteps());
         assertThat(failing).hasSize(1);
         return Objects.requireNonNull(
                 Run.of(PRESET.bounds(), design, Compare.STATE, failing).divergence());

@@ -19,9 +19,9 @@ class StoreCountsTest {
     void everyStoreAgreesInEveryState(String name) throws IOException {
         TableRow row = TableRow.of(name);
         for (Design design : List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED, StoreDesign.SPILLED)) {
-            Question question = Question.all(Objects.requireNonNull(Presets.named(name)), design, /* symmetry= */ true);
+            ExplorationSettings question = ExplorationSettings.wholePreset(Objects.requireNonNull(Presets.named(name)), design, /* symmetry= */ true);
             CountsTest.check(
-                    Exploration.of(question, Options.defaults()), row.states(), row.transitions(), row.depth());
+                    Exploration.run(question, Options.defaults()), row.states(), row.transitions(), row.depth());
         }
     }
 }

@@ -23,14 +23,14 @@ class SymmetryLargeTest {
         "test-wide, 5"
     })
     void aStateForEachOrbitOfThePair(String name, int depth) {
-        symmetry.check(Question.all(SymmetryTest.preset(name), Designs.reference(), /* symmetry= */ false)
-                .within(depth));
+        symmetry.check(ExplorationSettings.wholePreset(SymmetryTest.preset(name), Designs.reference(), /* symmetry= */ false)
+                .withDepthLimit(depth));
     }
 
     @ParameterizedTest
     @CsvSource({"tiny-unmap, 100", "fork+swapoff, 13", "swap+mprotect+migration, 100", "test-wide, 5"})
     void aStateForEachOrbitOfTheSpecification(String name, int depth) {
-        symmetry.check(Question.all(SymmetryTest.preset(name), null, /* symmetry= */ false)
-                .within(depth));
+        symmetry.check(ExplorationSettings.wholePreset(SymmetryTest.preset(name), null, /* symmetry= */ false)
+                .withDepthLimit(depth));
     }
 }

@@ -84,8 +84,8 @@ class SymmetryTest {
         "test-wide, 4"
     })
     void aStateForEachOrbitOfThePair(String name, int depth) {
-        check(Question.all(preset(name), Designs.reference(), /* symmetry= */ false)
-                .within(depth));
+        check(ExplorationSettings.wholePreset(preset(name), Designs.reference(), /* symmetry= */ false)
+                .withDepthLimit(depth));
     }
 
     @ParameterizedTest
@@ -103,18 +103,18 @@ class SymmetryTest {
         "test-wide, 4"
     })
     void aStateForEachOrbitOfTheSpecification(String name, int depth) {
-        check(Question.all(preset(name), null, /* symmetry= */ false).within(depth));
+        check(ExplorationSettings.wholePreset(preset(name), null, /* symmetry= */ false).withDepthLimit(depth));
     }
 
-    void check(Question off) {
-        Question on = new Question(
+    void check(ExplorationSettings off) {
+        ExplorationSettings on = new ExplorationSettings(
                 off.preset(),
                 off.design(),
                 off.compare(),
                 /* symmetry= */ true,
                 off.depth(),
                 Long.MAX_VALUE,
-                off.wanted(),
+                off.wantedFailures(),
                 /* trustsSpecification= */ false);
         NaiveSearch orbitStates = NaiveSearch.of(on);
         List<State> states = read(off, NaiveSearch.of(off).all());
@@ -182,7 +182,7 @@ class SymmetryTest {
         }
     }
 
-    private static List<State> read(Question question, List<long[]> encoded) {
+    private static List<State> read(ExplorationSettings question, List<long[]> encoded) {
         Bounds bounds = question.preset().bounds();
         MachineDecoder decoder = new MachineDecoder(bounds);
         Design design = question.design();
@@ -191,7 +191,7 @@ class SymmetryTest {
 
         List<State> states = new ArrayList<>();
         for (long[] words : encoded) {
-            Machine machine = decoder.get(words, 1, words.length - 1);
+            Machine machine = decoder.decode(words, 1, words.length - 1);
             int own = 1 + decoder.wordsRead();
             if (kernel != null) {
                 kernel.restore(Snapshot.unpacked(words, own, words.length - own));

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -25,8 +25,8 @@ class ExploreReportTest {
     private static final Preset UNMAP = Objects.requireNonNull(Presets.named("tiny-unmap"));
 
     private static ExploreReport report(Preset preset, boolean strict, int depth) throws IOException {
-        Question question = Question.all(preset, null, /* symmetry= */ true).within(depth);
-        ExplorationResult row = Exploration.of(question, Options.defaults());
+        ExplorationSettings question = ExplorationSettings.wholePreset(preset, null, /* symmetry= */ true).withDepthLimit(depth);
+        ExplorationResult row = Exploration.run(question, Options.defaults());
         return new ExploreReport(
                 "the specification alone", List.of(), strict, List.of(row), null, null, List.of(), List.of());
     }
@@ -41,7 +41,7 @@ class ExploreReportTest {
     @Test
     @Tag("slow")
     void anEnabledOperationThatNeverRunsIsInconclusive() throws IOException {
-        ExploreReport report = report(boastful(), /* strict= */ true, Question.ANY);
+        ExploreReport report = report(boastful(), /* strict= */ true, ExplorationSettings.NO_DEPTH_LIMIT);
         assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
         assertThat(report.verdictSentence())
                 .isEqualTo("INCONCLUSIVE: tiny-boast, enabled but never run: swapoff.finish, swapon");
@@ -51,7 +51,7 @@ class ExploreReportTest {
     @Test
     @Tag("slow")
     void aBugHuntRequiresNoCoverage() throws IOException {
-        assertThat(report(boastful(), /* strict= */ false, Question.ANY).verdict())
+        assertThat(report(boastful(), /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT).verdict())
                 .isEqualTo(Verdict.PASS);
     }
 
@@ -65,7 +65,7 @@ class ExploreReportTest {
     @Test
     @Tag("slow")
     void listsCoverageGaps() throws IOException {
-        ExploreReport report = report(UNMAP, /* strict= */ true, Question.ANY);
+        ExploreReport report = report(UNMAP, /* strict= */ true, ExplorationSettings.NO_DEPTH_LIMIT);
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
         assertThat(report.coverage().rejectionsNeverGiven())
                 .contains("fault not-permitted", "munmap out-of-range")
@@ -89,11 +89,11 @@ class ExploreReportTest {
     @Test
     void aTwinWhosePagesInSwapNeverDifferIsInconclusive() throws IOException {
         Preset twin = Presets.get("wide-2slots-zap+adi");
-        assertThat(report(twin, /* strict= */ false, Question.ANY).verdict()).isEqualTo(Verdict.PASS);
+        assertThat(report(twin, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT).verdict()).isEqualTo(Verdict.PASS);
         Set<String> frozen = new HashSet<>(twin.frozen());
         frozen.add("stg");
         Preset equalPages = new Preset(twin.name(), "equal pages", twin.bounds(), frozen);
-        assertThat(report(equalPages, /* strict= */ false, Question.ANY).verdictSentence())
+        assertThat(report(equalPages, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT).verdictSentence())
                 .isEqualTo("INCONCLUSIVE: wide-2slots-zap+adi, it never had two pages in swap at once");
     }
 
@@ -104,18 +104,18 @@ class ExploreReportTest {
     })
     void aTwinWithTheBoundsOfItsOriginalIsInconclusive(String twin, String original, String goal) throws IOException {
         Preset narrow = Presets.get(twin).withBounds(Presets.get(original).bounds());
-        assertThat(report(narrow, /* strict= */ false, Question.ANY).verdictSentence())
+        assertThat(report(narrow, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT).verdictSentence())
                 .isEqualTo("INCONCLUSIVE: " + twin + ", it never had " + goal);
     }
 
     @Test
     void featuresThatNeverMeetAreInconclusive() throws IOException {
         Preset whole = Presets.get("zap+swapoff");
-        assertThat(report(whole, /* strict= */ false, Question.ANY).verdict()).isEqualTo(Verdict.PASS);
+        assertThat(report(whole, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT).verdict()).isEqualTo(Verdict.PASS);
         Set<String> frozen = new HashSet<>(whole.frozen());
         frozen.add("reclaim.add-to-swap");
         ExploreReport report = report(
-                new Preset(whole.name(), "nothing in swap", whole.bounds(), frozen), /* strict= */ false, Question.ANY);
+                new Preset(whole.name(), "nothing in swap", whole.bounds(), frozen), /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT);
         assertThat(report.verdictSentence()).isEqualTo("INCONCLUSIVE: zap+swapoff, its features never acted on the same page");
         ExploreTable table = new ExploreTable(report.requiresEveryOperation());
         report.rows().forEach(table::add);

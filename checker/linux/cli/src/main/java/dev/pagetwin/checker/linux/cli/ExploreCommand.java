@@ -15,7 +15,7 @@ import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.linux.run.ExploreRequest;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
 import dev.pagetwin.checker.model.check.Explorer;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 import java.nio.file.Files;
@@ -113,7 +113,7 @@ final class ExploreCommand extends TargetCommand {
         rejectOptions("with --source, whose files are only here", "--engine", "--master", "--conf");
         search.checkWritable();
         int workers = threads == null ? Options.defaults().workers() : threads;
-        int maxSteps = depth == null ? Question.ANY : depth;
+        int maxSteps = depth == null ? ExplorationSettings.NO_DEPTH_LIMIT : depth;
         return reports.run(
                 this,
                 Budget.DEFAULT,

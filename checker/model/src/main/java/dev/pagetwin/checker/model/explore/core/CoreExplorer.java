@@ -57,7 +57,7 @@ public final class CoreExplorer {
                 return new Outcome(seen.size(), stepsTaken, broken, current.trace(), /* exhausted= */ false);
             }
             for (CoreStep step : core.steps()) {
-                Record next = step.after(current.state());
+                Record next = step.stateAfter(current.state());
                 if (next == null) {
                     continue;
                 }

@@ -45,7 +45,7 @@ public final class CoreSizes {
     }
 
     static List<CoreStep> swapSteps(Bounds bounds) {
-        return CoreStep.all(
+        return CoreStep.withAllArguments(
                 TaggedSwap.class,
                 Map.of(
                         TaggedSwap.Address.class, SwapStates.addresses(bounds),
@@ -68,7 +68,7 @@ public final class CoreSizes {
         return new SizedCore(
                 "one block of two PTEs",
                 new ContpteBlocks(Set.copyOf(addresses), Map.of(), Map.of(), Set.of(), Set.of()),
-                CoreStep.all(
+                CoreStep.withAllArguments(
                         ContpteBlocks.class,
                         Map.of(ContpteBlocks.Address.class, addresses, Page.class, pages, int.class, List.of(0, 1))));
     }
@@ -92,7 +92,7 @@ public final class CoreSizes {
         return new SizedCore(
                 "four pages and two blocks",
                 new DynamicTagStorage(tagsIn, partOf, Set.of(), Set.of(), Set.of(), Set.of(), Set.of(), Set.of()),
-                CoreStep.all(
+                CoreStep.withAllArguments(
                         DynamicTagStorage.class,
                         Map.of(Pfn.class, frames, Block.class, List.of(large, small), Set.class, folios)));
     }

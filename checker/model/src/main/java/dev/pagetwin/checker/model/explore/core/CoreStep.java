@@ -39,7 +39,7 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
      * Lists each step with each combination of arguments. {@code values} gives the possible arguments for each
      * parameter type.
      */
-    static List<CoreStep> all(Class<? extends Record> core, Map<Class<?>, List<? extends Object>> values) {
+    static List<CoreStep> withAllArguments(Class<? extends Record> core, Map<Class<?>, List<? extends Object>> values) {
         List<CoreStep> steps = new ArrayList<>();
         methodsOf(core).forEach(method -> addBindings(method, List.of(), values, steps));
         return steps;
@@ -81,7 +81,7 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
     }
 
     /** The state after this step, or null if the step may not run. The given state does not change. */
-    <S extends Record> @Nullable S after(S before) {
+    <S extends Record> @Nullable S stateAfter(S before) {
         S state = CoreRecords.copy(before);
         try {
             call.invoke(state);

@@ -21,7 +21,7 @@ public final class StorageStates {
      * The abstraction function: the core's view of a machine. The core does not see the values of tags and data, VMAs,
      * swap, pins, locks, or the retries of a reservation. Of a PTE it sees only whether that exposes a page's tags.
      */
-    public static DynamicTagStorage of(Machine m) {
+    public static DynamicTagStorage coreViewOf(Machine m) {
         DynamicTagStorage core = new DynamicTagStorage(
                 new HashMap<>(),
                 new HashMap<>(),

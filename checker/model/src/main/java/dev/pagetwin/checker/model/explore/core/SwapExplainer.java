@@ -61,7 +61,7 @@ public final class SwapExplainer {
     }
 
     /** An explainer for each of these operations, in their order. */
-    public static List<SwapExplainer> of(List<Op> ops, Bounds bounds) {
+    public static List<SwapExplainer> forOperations(List<Op> ops, Bounds bounds) {
         List<CoreStep> candidates = CoreSizes.swapSteps(bounds);
         return ops.stream().map(op -> new SwapExplainer(op, candidates)).toList();
     }
@@ -121,7 +121,7 @@ public final class SwapExplainer {
             return state.equals(goal);
         }
         for (CoreStep step : steps.getOrDefault(sequence.get(0), List.of())) {
-            TaggedSwap next = CallRanges.allows(call, step) ? step.after(state) : null;
+            TaggedSwap next = CallRanges.allows(call, step) ? step.stateAfter(state) : null;
             if (next != null && leadsTo(next, sequence.subList(1, sequence.size()), call, goal)) {
                 return true;
             }

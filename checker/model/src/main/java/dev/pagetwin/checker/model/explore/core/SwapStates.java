@@ -45,7 +45,7 @@ public final class SwapStates {
      * The abstraction function: the core's view of a machine whose pages have one granule. The core does not see VMAs,
      * data, locks, or a page or slot that only a fault in progress holds.
      */
-    public static TaggedSwap of(Machine m) {
+    public static TaggedSwap coreViewOf(Machine m) {
         TaggedSwap core = empty();
         m.mms().forEach((id, mm) -> addPtesAndMappedPages(core, m, id));
         for (Address address : core.ptes().keySet()) {

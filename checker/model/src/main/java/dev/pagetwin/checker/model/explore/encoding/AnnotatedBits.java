@@ -59,27 +59,27 @@ public final class AnnotatedBits extends Bits {
 
     /** The index just after a section's last recorded id. */
     int endIdIndex(int section) {
-        return first(section + 1);
+        return firstIdIndex(section + 1);
     }
 
     /** The index of a section's first recorded id; past the last section, the total number of ids. */
-    int first(int section) {
+    int firstIdIndex(int section) {
         return section == sectionCount ? idCount : sectionFirstIds[section];
     }
 
     /** The kind of the recorded id with this index. */
-    int kind(int index) {
+    int kindAt(int index) {
         return idKinds[index];
     }
 
-    int id(int index) {
+    int idAt(int index) {
         return ids[index];
     }
 
     /** Appends a section to {@code out}, renumbering its ids with {@code newIds[kind][id]}. */
-    void copy(int section, int[][] newIds, Bits out) {
+    void copySection(int section, int[][] newIds, Bits out) {
         int from = sectionOffsets[section];
-        for (int i = first(section); i < endIdIndex(section); i++) {
+        for (int i = firstIdIndex(section); i < endIdIndex(section); i++) {
             int newId = newIds[idKinds[i]][ids[i]];
             if (newId != ids[i]) {
                 // Copy the bits up to this id, then write the new id in its place.

@@ -8,13 +8,13 @@ import java.util.Arrays;
  */
 public class Bits {
     /** The bits of a word. */
-    public static final int WORD = 64;
+    public static final int BITS_PER_WORD = 64;
 
     /** A shift by this turns a bit offset into a word index. */
     private static final int WORD_SHIFT = 6;
 
     /** Masks the part of a bit offset that lies within its word. */
-    private static final int BIT_IN_WORD = WORD - 1;
+    private static final int BIT_IN_WORD = BITS_PER_WORD - 1;
 
     // Odd multipliers with well-mixed bits, for the hash.
     private static final long LENGTH_MULTIPLIER = 0xD1B54A32D192ED03L;
@@ -29,7 +29,7 @@ public class Bits {
     private int readPosition;
 
     /** The number of bits needed for the range [0, values). */
-    static int width(int values) {
+    static int bitsNeededFor(int values) {
         return 32 - Integer.numberOfLeadingZeros(values - 1);
     }
 
@@ -48,7 +48,7 @@ public class Bits {
         words[start >> WORD_SHIFT] = tail;
         length = start + width;
         int usedInWord = start & BIT_IN_WORD;
-        if (usedInWord + width >= WORD) {
+        if (usedInWord + width >= BITS_PER_WORD) {
             beginWord(value, usedInWord);
         }
     }
@@ -58,7 +58,7 @@ public class Bits {
         if (length >> WORD_SHIFT == words.length) {
             words = Arrays.copyOf(words, 2 * words.length);
         }
-        tail = used == 0 ? 0 : value >>> (WORD - used);
+        tail = used == 0 ? 0 : value >>> (BITS_PER_WORD - used);
         words[length >> WORD_SHIFT] = tail;
     }
 
@@ -73,8 +73,8 @@ public class Bits {
 
     /** Appends a part of another string. */
     final void put(Bits other, int from, int to) {
-        for (int i = from; i < to; i += WORD) {
-            int width = Math.min(WORD, to - i);
+        for (int i = from; i < to; i += BITS_PER_WORD) {
+            int width = Math.min(BITS_PER_WORD, to - i);
             put(other.bitsAt(i, width), width);
         }
     }
@@ -85,12 +85,12 @@ public class Bits {
             words = new long[count];
         }
         System.arraycopy(from, start, words, 0, count);
-        length = WORD * count;
+        length = BITS_PER_WORD * count;
         readPosition = 0;
     }
 
     /** Reads the next {@code width} bits, at most 32. */
-    int get(int width) {
+    int read(int width) {
         int value = (int) bitsAt(readPosition, width);
         readPosition += width;
         return value;
@@ -104,10 +104,10 @@ public class Bits {
         int shift = from & BIT_IN_WORD;
         long value = words[word] >>> shift;
         // A value that crosses a word boundary has its high bits in the next word.
-        if (shift + width > WORD && word + 1 < words.length) {
-            value |= words[word + 1] << (WORD - shift);
+        if (shift + width > BITS_PER_WORD && word + 1 < words.length) {
+            value |= words[word + 1] << (BITS_PER_WORD - shift);
         }
-        long lowBitsMask = -1L >>> (WORD - width);
+        long lowBitsMask = -1L >>> (BITS_PER_WORD - width);
         return value & lowBitsMask;
     }
 
@@ -118,12 +118,12 @@ public class Bits {
 
     /** How many words were read from, the last perhaps in part. */
     int wordsRead() {
-        return (readPosition + WORD - 1) >> WORD_SHIFT;
+        return (readPosition + BITS_PER_WORD - 1) >> WORD_SHIFT;
     }
 
     /** The length in words. Padding bits are 0. */
     public int words() {
-        return (length + WORD - 1) >> WORD_SHIFT;
+        return (length + BITS_PER_WORD - 1) >> WORD_SHIFT;
     }
 
     /** The backing array. The first {@link #words()} elements are valid. */
@@ -132,7 +132,7 @@ public class Bits {
     }
 
     /** Whether this string sorts before the other, if words are compared lexicographically. */
-    boolean before(Bits other) {
+    boolean sortsBefore(Bits other) {
         int common = Math.min(words(), other.words());
         int firstDifference = Arrays.mismatch(words, 0, common, other.words, 0, common);
         return firstDifference < 0 ? words() < other.words() : words[firstDifference] < other.words[firstDifference];

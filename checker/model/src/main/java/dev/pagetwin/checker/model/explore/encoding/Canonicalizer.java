@@ -38,7 +38,7 @@ public final class Canonicalizer {
     /** For each address space of the current state, the hash of its contents. */
     private final long[] mmHashes;
 
-    /** The {@link IdKinds} whose old ids are appended to the encoding; see {@link #codeKeeping}. */
+    /** The {@link IdKinds} whose old ids are appended to the encoding; see {@link #canonicalEncodingKeepingIds}. */
     private BitSet kindsStoredByDesign = new BitSet();
 
     private Bits smallestEncoding = new Bits();
@@ -63,7 +63,7 @@ public final class Canonicalizer {
      *
      * @param hidden implementation state that the specification lacks, or null for the specification alone
      */
-    public Bits code(@Nullable HiddenState hidden) {
+    public Bits canonicalEncoding(@Nullable HiddenState hidden) {
         sections.setHiddenState(hidden);
         frameAndSlotNumbering.findSlotsAndMigrationPartners();
         for (int mm = 0; mm < mmHashes.length; mm++) {
@@ -86,14 +86,14 @@ public final class Canonicalizer {
     }
 
     /**
-     * Like {@link #code}, for a design that stores some kinds of id in its own state, where they cannot be renumbered.
+     * Like {@link #canonicalEncoding}, for a design that stores some kinds of id in its own state, where they cannot be renumbered.
      * The old ids of those kinds become part of the result, so that states that differ in them stay apart.
      *
      * @param storedKinds the {@link IdKinds} that the design stores
      */
-    public Bits codeKeeping(BitSet storedKinds, HiddenState hidden) {
+    public Bits canonicalEncodingKeepingIds(BitSet storedKinds, HiddenState hidden) {
         kindsStoredByDesign = storedKinds;
-        return code(hidden);
+        return canonicalEncoding(hidden);
     }
 
     private boolean isSortedByHash(int[] mms) {
@@ -120,7 +120,7 @@ public final class Canonicalizer {
         sections.copyRenumbered(renumbering, currentEncoding);
         appendOldIdsStoredByDesign();
         boolean isFirstEncoding = smallestEncoding.words() == 0;
-        if (isFirstEncoding || currentEncoding.before(smallestEncoding)) {
+        if (isFirstEncoding || currentEncoding.sortsBefore(smallestEncoding)) {
             // Swapping the two buffers saves a copy.
             Bits freeBuffer = smallestEncoding;
             smallestEncoding = currentEncoding;

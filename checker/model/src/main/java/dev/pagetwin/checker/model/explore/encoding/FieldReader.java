@@ -55,14 +55,14 @@ final class FieldReader {
 
     /** Reads an id or a length in pages. */
     int readNumber() {
-        return in.get(idBits);
+        return in.read(idBits);
     }
 
     int readNibble() {
-        return in.get(FieldWriter.NIBBLE_BITS);
+        return in.read(FieldWriter.NIBBLE_BITS);
     }
 
     boolean readFlag() {
-        return in.get(1) == 1;
+        return in.read(1) == 1;
     }
 }

@@ -33,7 +33,7 @@ final class FieldWriter {
         int lengths = bounds.vas() + 1;
         int mostValues =
                 Collections.max(List.of(bounds.mms(), lengths, bounds.pages(), bounds.slots(), bounds.offsets()));
-        return Bits.width(mostValues);
+        return Bits.bitsNeededFor(mostValues);
     }
 
     void beginSection() {

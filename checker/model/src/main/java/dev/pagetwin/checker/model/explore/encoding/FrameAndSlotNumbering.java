@@ -47,12 +47,12 @@ final class FrameAndSlotNumbering {
         Arrays.fill(migrationPartnerOf, NONE);
         for (int frame = 0; frame < slotOfFrame.length; frame++) {
             int section = sections.sectionOfFrame(frame);
-            for (int i = state.first(section); i < state.endIdIndex(section); i++) {
-                if (state.kind(i) == IdKinds.SLOT) {
-                    slotOfFrame[frame] = state.id(i);
-                } else if (state.kind(i) == IdKinds.PAGE) {
-                    migrationPartnerOf[frame] = state.id(i);
-                    migrationPartnerOf[state.id(i)] = frame;
+            for (int i = state.firstIdIndex(section); i < state.endIdIndex(section); i++) {
+                if (state.kindAt(i) == IdKinds.SLOT) {
+                    slotOfFrame[frame] = state.idAt(i);
+                } else if (state.kindAt(i) == IdKinds.PAGE) {
+                    migrationPartnerOf[frame] = state.idAt(i);
+                    migrationPartnerOf[state.idAt(i)] = frame;
                 }
             }
         }
@@ -80,9 +80,9 @@ final class FrameAndSlotNumbering {
 
     /** Numbers the frames and slots that a section refers to, in their order there. */
     private void assignReferencedBy(int section) {
-        for (int i = state.first(section); i < state.endIdIndex(section); i++) {
-            if (state.kind(i) != IdKinds.MM) {
-                renumbering.assignNextId(state.kind(i), state.id(i));
+        for (int i = state.firstIdIndex(section); i < state.endIdIndex(section); i++) {
+            if (state.kindAt(i) != IdKinds.MM) {
+                renumbering.assignNextId(state.kindAt(i), state.idAt(i));
             }
         }
     }

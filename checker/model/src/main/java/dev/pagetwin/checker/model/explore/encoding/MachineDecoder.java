@@ -56,7 +56,7 @@ public final class MachineDecoder {
     }
 
     /** Decodes the state that begins at {@code words[from]}. The state need not use all {@code length} words. */
-    public Machine get(long[] words, int from, int length) {
+    public Machine decode(long[] words, int from, int length) {
         in.load(words, from, length);
         // The flag before each address space says whether its process exists.
         IdMap<MmId, Mm> mms = IdMap.of(bounds.mmIds(), id -> in.readFlag() ? readAddressSpace() : null);

@@ -46,7 +46,7 @@ public final class MachineEncoder {
      *
      * @throws IllegalArgumentException if the state has other bounds
      */
-    public void put(Machine m) {
+    public void encode(Machine m) {
         // The comparison by identity is only a shortcut, since this runs for every state.
         if (m.bounds() != bounds && !m.bounds().equals(bounds)) {
             throw new IllegalArgumentException("found " + m.bounds() + ", expected " + bounds);

@@ -85,7 +85,7 @@ final class StateSections {
 
     private void copyToScratchWithoutIds(int section) {
         scratch.clear();
-        state.copy(section, zeroIds, scratch);
+        state.copySection(section, zeroIds, scratch);
     }
 
     /** Appends the whole state to {@code out}, with the sections in their new order and with the new ids in them. */
@@ -93,7 +93,7 @@ final class StateSections {
         copySections(IdKinds.MM, FIRST_MM_SECTION, renumbering, out);
         copySections(IdKinds.PAGE, firstFrameSection, renumbering, out);
         copySections(IdKinds.SLOT, firstSlotSection, renumbering, out);
-        state.copy(fileSection, renumbering.newIdsByKind(), out);
+        state.copySection(fileSection, renumbering.newIdsByKind(), out);
         HiddenState hidden = hiddenState;
         if (hidden == null) {
             return;
@@ -108,7 +108,7 @@ final class StateSections {
 
     private void copySections(int kind, int firstSection, Renumbering renumbering, Bits out) {
         for (int oldId : renumbering.oldIds(kind)) {
-            state.copy(firstSection + oldId, renumbering.newIdsByKind(), out);
+            state.copySection(firstSection + oldId, renumbering.newIdsByKind(), out);
         }
     }
 

@@ -9,7 +9,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public interface Expander {
     /** Emits the initial states; their actions are ignored. */
-    void initial(Sink sink);
+    void emitInitialStates(Sink sink);
 
     /** Loads the state that subsequent calls operate on. */
     void load(long[] words, int from, int length);

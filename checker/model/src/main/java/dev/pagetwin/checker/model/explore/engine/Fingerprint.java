@@ -13,7 +13,7 @@ public final class Fingerprint {
     private long lo;
 
     /** Hashes those words; {@link #hi()} and {@link #lo()} hold the result until the next call. */
-    public void of(long[] words, int from, int length) {
+    public void compute(long[] words, int from, int length) {
         long a = 0;
         long b = 0;
         int end = from + length;

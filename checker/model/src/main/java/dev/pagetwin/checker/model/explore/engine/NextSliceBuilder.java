@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * Builds the {@link Slice} of the next search level from the previous slice and the messages sent to it. A slice is one
- * worker's share of all states, and consists of several hash partitions. {@link SliceWork#accept} uses a builder once:
+ * worker's share of all states, and consists of several hash partitions. {@link SliceWorker#accept} uses a builder once:
  *
  * <ol>
  *   <li>The successor states in the messages are sorted into one {@link PartitionInbox} for each partition.
@@ -67,8 +67,8 @@ final class NextSliceBuilder {
         long bufferedWords = 0;
         while (messages.hasNext()) {
             ShuffleMessage message = messages.next();
-            long sequenceNumber = ShuffleMessage.place(message.address());
-            if (sequenceNumber == ShuffleMessage.LAST) {
+            long sequenceNumber = ShuffleMessage.sequenceNumber(message.address());
+            if (sequenceNumber == ShuffleMessage.REPORT_SEQUENCE_NUMBER) {
                 // This is the slice's message to itself, with the statistics of its expansion.
                 next.report = message.words();
                 continue;
@@ -97,20 +97,20 @@ final class NextSliceBuilder {
 
     /** Makes the unvisited states in the inboxes the frontier. Each segment of their lists becomes one chunk. */
     private void buildFrontier() {
-        List<Spool.Segment> chunks = new ArrayList<>();
+        List<SegmentedRecords.Segment> chunks = new ArrayList<>();
         List<Long> chunkPositions = new ArrayList<>();
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
             int partition = previous.firstPartition + partitionIndex;
-            Spool unvisited = inboxes[partitionIndex].takeUnvisited(previous, next, partitionIndex);
-            for (Spool.Segment segment : unvisited.segments()) {
+            SegmentedRecords unvisited = inboxes[partitionIndex].takeUnvisited(previous, next, partitionIndex);
+            for (SegmentedRecords.Segment segment : unvisited.segments()) {
                 chunks.add(segment);
-                chunkPositions.add(StatePosition.pack(partition, segment.first()));
+                chunkPositions.add(StatePosition.pack(partition, segment.firstRecordIndex()));
             }
             // The inbox may be large. Replace it by an empty inbox, so that it can be garbage collected now.
             inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, /* expectedStates= */ 0);
         }
         next.chunkPositions = chunkPositions.stream().mapToLong(Long::longValue).toArray();
-        next.chunkSizes = chunks.stream().mapToInt(Spool.Segment::records).toArray();
-        next.chunks = chunks.stream().map(Spool.Segment::trimmed).toArray(long[][]::new);
+        next.chunkSizes = chunks.stream().mapToInt(SegmentedRecords.Segment::recordCount).toArray();
+        next.chunks = chunks.stream().map(SegmentedRecords.Segment::trimmed).toArray(long[][]::new);
     }
 }

@@ -6,12 +6,12 @@ import java.util.BitSet;
 
 /**
  * Collects the successor states that arrive for one hash partition during one search level, and keeps the first arrival
- * of each. When all have arrived, {@link SliceWork} has it drop the states that earlier levels have visited. The rest
+ * of each. When all have arrived, {@link SliceWorker} has it drop the states that earlier levels have visited. The rest
  * are the partition's next frontier.
  *
  * <p>For each state the inbox stores a <em>header</em>: its key, the position of its parent, and its origin (see
- * {@link Successors#origin}). The payloads (the encoded states) are stored separately, in the same order. Both are kept
- * in a {@link Spool}, an append-only list of records.
+ * {@link SuccessorBatch#packOrigin}). The payloads (the encoded states) are stored separately, in the same order. Both are kept
+ * in a {@link SegmentedRecords}, an append-only list of records.
  */
 final class PartitionInbox {
     /** The size of a frontier chunk in words. Larger chunks need fewer messages, but more memory. */
@@ -31,8 +31,8 @@ final class PartitionInbox {
     private final int stateWords;
 
     private final ArrivedKeys arrivals;
-    private final Spool headers;
-    private final Spool payloads;
+    private final SegmentedRecords headers;
+    private final SegmentedRecords payloads;
     private final long[] headerBuffer;
 
     /** @param expectedStates an estimate of how many distinct states will arrive */
@@ -42,8 +42,8 @@ final class PartitionInbox {
         this.stateWords = hasPayloads ? payloadWords : keyWords;
         this.arrivals = new ArrivedKeys(keyWords, expectedStates);
         this.headerBuffer = new long[keyWords + WORDS_AFTER_KEY];
-        this.headers = new Spool(headerBuffer.length, CHUNK_WORDS);
-        this.payloads = new Spool(stateWords, CHUNK_WORDS);
+        this.headers = new SegmentedRecords(headerBuffer.length, CHUNK_WORDS);
+        this.payloads = new SegmentedRecords(stateWords, CHUNK_WORDS);
     }
 
     /** Adds the successor whose key and payload are at these offsets of a message, unless it has arrived before. */
@@ -66,15 +66,15 @@ final class PartitionInbox {
      *
      * @param partitionIndex the index of this partition within the two slices
      */
-    Spool takeUnvisited(Slice before, Slice next, int partitionIndex) {
+    SegmentedRecords takeUnvisited(Slice before, Slice next, int partitionIndex) {
         long[][] visitedRuns = before.visitedRuns[partitionIndex];
         // The visited keys are kept in sorted arrays, called runs. Find the arrivals that are among them, and add the
         // other arrivals as a new run.
-        BitSet visited = arrivals.in(visitedRuns);
-        next.visitedRuns[partitionIndex] = SortedRuns.with(visitedRuns, arrivals.runWithout(visited), keyWords);
+        BitSet visited = arrivals.arrivalsFoundIn(visitedRuns);
+        next.visitedRuns[partitionIndex] = SortedRuns.withRunAppended(visitedRuns, arrivals.sortedRunWithout(visited), keyWords);
 
-        Links links = new Links();
-        Spool unvisited = new Spool(stateWords, CHUNK_WORDS);
+        ParentLinks links = new ParentLinks();
+        SegmentedRecords unvisited = new SegmentedRecords(stateWords, CHUNK_WORDS);
         Cursor header = new Cursor(headers);
         Cursor payload = new Cursor(payloads);
         // Without payloads the state is its key, which is the start of its header.
@@ -87,8 +87,8 @@ final class PartitionInbox {
             if (!visited.get(arrival)) {
                 unvisited.addFrom(state.words, state.offset);
                 long origin = header.word(keyWords + ORIGIN);
-                links.add(header.word(keyWords + PARENT), Successors.ordinal(origin));
-                next.newStatesByAction[Successors.action(origin)]++;
+                links.add(header.word(keyWords + PARENT), SuccessorBatch.ordinalOf(origin));
+                next.newStatesByAction[SuccessorBatch.actionOf(origin)]++;
             }
         }
         links.trim();
@@ -96,9 +96,9 @@ final class PartitionInbox {
         return unvisited;
     }
 
-    /** Points to one record of a {@link Spool} after the other. Starts before the first. */
+    /** Points to one record of a {@link SegmentedRecords} after the other. Starts before the first. */
     private static final class Cursor {
-        private final Spool spool;
+        private final SegmentedRecords spool;
         private int segmentIndex = -1;
 
         /** The number of records in the current segment that follow the current record. */
@@ -107,19 +107,19 @@ final class PartitionInbox {
         private long[] words = {};
         private int offset;
 
-        private Cursor(Spool spool) {
+        private Cursor(SegmentedRecords spool) {
             this.spool = spool;
         }
 
         private void advance() {
             if (recordsLeft == 0) {
                 segmentIndex++;
-                Spool.Segment segment = spool.segments().get(segmentIndex);
+                SegmentedRecords.Segment segment = spool.segments().get(segmentIndex);
                 words = segment.words();
-                recordsLeft = segment.records();
+                recordsLeft = segment.recordCount();
                 offset = 0;
             } else {
-                offset = spool.after(words, offset);
+                offset = spool.offsetOfNextRecord(words, offset);
             }
             recordsLeft--;
         }

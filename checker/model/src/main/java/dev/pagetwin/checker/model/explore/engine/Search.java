@@ -32,7 +32,7 @@ public final class Search {
     private static final long REPORT_INTERVAL_NANOS = 200_000_000;
 
     private final Options options;
-    private final SlicedSearch coordinator;
+    private final SearchCoordinator coordinator;
     private final List<SliceThread> threads = new ArrayList<>();
 
     /** The memory that all slices, parent links and messages take, in bytes. */
@@ -53,10 +53,10 @@ public final class Search {
             throw new IllegalArgumentException("more than " + Model.MAX_ACTIONS + " actions");
         }
         this.options = options;
-        this.coordinator = new SlicedSearch(model, options.observer());
+        this.coordinator = new SearchCoordinator(model, options.observer());
         int slices = Math.min(options.workers(), PARTITIONS);
         for (int number = 0; number < slices; number++) {
-            threads.add(new SliceThread(new SliceWork(model, PARTITIONS, slices), number));
+            threads.add(new SliceThread(new SliceWorker(model, PARTITIONS, slices), number));
         }
     }
 
@@ -67,14 +67,14 @@ public final class Search {
     public SearchResult run() {
         try (WorkerPool pool = new WorkerPool(threads.size())) {
             // The initial states travel to their owners like successors.
-            threads.get(0).work.initial().forEach(this::send);
+            threads.get(0).work.initialMessages().forEach(this::send);
             acceptLevel(pool);
             while (coordinator.hasMore()) {
                 expandLevel(pool);
                 String reason = stopReason;
                 if (reason != null && !violated) {
                     // The search ends early. A state that cannot make progress is still reported, if one was found.
-                    return coordinator.stallOr(coordinator.incomplete(reason), this::origin);
+                    return coordinator.firstStallOrElse(coordinator.incomplete(reason), this::origin);
                 }
                 acceptLevel(pool);
             }
@@ -109,7 +109,7 @@ public final class Search {
             // Only thread 0 reports progress.
             if (number == 0 && isReportDue()) {
                 lastReport = System.nanoTime();
-                coordinator.report(bytes.get());
+                coordinator.reportProgress(bytes.get());
             }
         }
     }
@@ -148,18 +148,18 @@ public final class Search {
         bytes.set(threads.stream()
                 .mapToLong(thread -> thread.slice.bytes() + thread.olderLinkBytes)
                 .sum());
-        coordinator.take(threads.stream().map(thread -> thread.slice.summary()).toList());
+        coordinator.addLevel(threads.stream().map(thread -> thread.slice.summary()).toList());
     }
 
     /** Looks up the parent link of a state, for the trace. */
-    private Origins.Origin origin(int level, long position) {
-        SliceThread owner = threads.get(Slice.holding(position, threads.size(), PARTITIONS));
-        return Slice.origin(owner.linksByLevel.get(level), position, threads.size(), PARTITIONS);
+    private ParentLookup.ParentLink origin(int level, long position) {
+        SliceThread owner = threads.get(Slice.ownerOfPosition(position, threads.size(), PARTITIONS));
+        return Slice.findParentLink(owner.linksByLevel.get(level), position, threads.size(), PARTITIONS);
     }
 
     /** The state of one thread. The other threads only add to its inbox. */
     private static final class SliceThread {
-        private final SliceWork work;
+        private final SliceWorker work;
         private final SentKeys sent;
         private final Queue<ShuffleMessage> inbox =
                 new PriorityBlockingQueue<>(PARTITIONS, Comparator.comparingLong(ShuffleMessage::address));
@@ -175,10 +175,10 @@ public final class Search {
         /** The memory taken by the links of the levels before the current slice. */
         private long olderLinkBytes;
 
-        SliceThread(SliceWork work, int number) {
+        SliceThread(SliceWorker work, int number) {
             this.work = work;
-            this.sent = work.sent(number);
-            this.slice = work.empty(number);
+            this.sent = work.newSentKeys(number);
+            this.slice = work.emptySlice(number);
         }
 
         /** Builds the next slice from the messages in the inbox. */

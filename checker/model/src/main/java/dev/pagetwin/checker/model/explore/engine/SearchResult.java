@@ -28,22 +28,22 @@ public record SearchResult(
         @Nullable String reason,
         double collisionOdds) {
     static SearchResult of(
-            Model model, Totals totals, Status status, @Nullable Violation violation, @Nullable String reason) {
+            Model model, SearchTotals totals, Status status, @Nullable Violation violation, @Nullable String reason) {
         List<Coverage> coverage = new ArrayList<>();
         List<String> actions = model.actions();
         for (int i = 0; i < actions.size(); i++) {
-            coverage.add(new Coverage(actions.get(i), totals.enabled[i], totals.taken[i], totals.fresh[i]));
+            coverage.add(new Coverage(actions.get(i), totals.statesEnablingAction[i], totals.transitionsByAction[i], totals.newStatesByAction[i]));
         }
         return new SearchResult(
                 status,
-                totals.distinct(),
+                totals.distinctStates(),
                 totals.transitions,
                 boxed(totals.levels()),
                 coverage,
                 boxed(totals.counters),
                 violation,
                 reason,
-                model.keys() == Model.Keys.EXACT ? 0 : Fingerprint.collisionOdds(totals.distinct()));
+                model.keys() == Model.Keys.EXACT ? 0 : Fingerprint.collisionOdds(totals.distinctStates()));
     }
 
     private static List<Long> boxed(long[] values) {
@@ -65,7 +65,7 @@ public record SearchResult(
      *
      * @param property the name of the property
      * @param trace a shortest trace that violates it
-     * @param ofProgress whether the trace ends in a state that {@link Sink#stalls}
+     * @param ofProgress whether the trace ends in a state that {@link Sink#stateStalls}
      */
     public record Violation(String property, ShortestTrace trace, boolean ofProgress) {}
 

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-import dev.pagetwin.checker.model.explore.engine.keys.Hash;
+import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
 
 /**
  * A cache of the state keys that a {@link Slice} has already sent to other slices. A successor whose key is in the
@@ -17,7 +17,7 @@ import dev.pagetwin.checker.model.explore.engine.keys.Hash;
  *       level d starts.
  * </ol>
  *
- * <p>So the cache may be reused only if all its keys were sent at lower levels, which {@link #fits} checks. Keys sent
+ * <p>So the cache may be reused only if all its keys were sent at lower levels, which {@link #isUsableAtLevel} checks. Keys sent
  * at the same level are unsafe, because the earlier attempt may have lost its output. Keys sent at a higher level are
  * unsafe too; they occur when Spark goes back to recompute a lost level. An empty cache is always safe. A cache belongs
  * to one search, one slice and one attempt at a time.
@@ -57,7 +57,7 @@ public final class SentKeys {
     /**
      * Log2 of the maximum slots per partition, chosen so that the caches of all slices fit in an eighth of the heap.
      */
-    static int mostBits(int slices, int keyWords, int partitions) {
+    static int maxSlotBitsForHeap(int slices, int keyWords, int partitions) {
         long words = Math.min(MAX_WORDS, Runtime.getRuntime().maxMemory() / Long.BYTES / HEAP_DIVISOR / slices);
         long slotsPerPartition = Math.max(1, words / keyWords / partitions);
         // Log2, rounded down.
@@ -70,13 +70,13 @@ public final class SentKeys {
     }
 
     /** Whether all cached keys were sent below the given search level. */
-    public boolean fits(int level) {
+    public boolean isUsableAtLevel(int level) {
         return highestLevel < level;
     }
 
     /** Starts caching the keys that the slice sends at this level. */
-    void begin(int number, int level) {
-        if (number != slice || !fits(level)) {
+    void beginLevel(int number, int level) {
+        if (number != slice || !isUsableAtLevel(level)) {
             throw new IllegalStateException("sent by slice " + slice + " at level " + highestLevel + ", used by slice "
                     + number + " at level " + level);
         }
@@ -84,8 +84,8 @@ public final class SentKeys {
     }
 
     /** Removes the successors already sent, preserving order. */
-    void dropFrom(Successors successors) {
-        int[] starts = successors.starts();
+    void removeAlreadySentFrom(SuccessorBatch successors) {
+        int[] starts = successors.partitionStarts();
         int from = 0;
         int keptCount = 0;
         for (int partition = 0; partition + 1 < starts.length; partition++) {
@@ -102,7 +102,7 @@ public final class SentKeys {
      * Compacts the successors in [from, end). Each successor whose key is not cached is moved down, starting at index
      * {@code to}, and its key is cached. Returns the index after the last moved successor.
      */
-    private int keepUnsent(Successors successors, int partition, int from, int end, int to) {
+    private int keepUnsent(SuccessorBatch successors, int partition, int from, int end, int to) {
         int next = keyWords == 1
                 ? keepUnsentOfOneWord(successors, partition, from, end, to)
                 : keepUnsentOfTwoWords(successors, partition, from, end, to);
@@ -110,7 +110,7 @@ public final class SentKeys {
         return next;
     }
 
-    private int keepUnsentOfOneWord(Successors successors, int partition, int from, int end, int to) {
+    private int keepUnsentOfOneWord(SuccessorBatch successors, int partition, int from, int end, int to) {
         long[] keys = successors.keys();
         long[] table = slots;
         int firstSlot = partition << slotBits;
@@ -118,7 +118,7 @@ public final class SentKeys {
         int next = to;
         for (int i = from; i < end; i++) {
             long key = keys[i];
-            int slot = firstSlot | ((int) Hash.of(key) & mask);
+            int slot = firstSlot | ((int) KeyHash.of(key) & mask);
             // Zero marks an empty slot, so a zero key is never dropped.
             if (table[slot] != key || key == 0) {
                 table[slot] = key;
@@ -128,7 +128,7 @@ public final class SentKeys {
         return next;
     }
 
-    private int keepUnsentOfTwoWords(Successors successors, int partition, int from, int end, int to) {
+    private int keepUnsentOfTwoWords(SuccessorBatch successors, int partition, int from, int end, int to) {
         long[] keys = successors.keys();
         long[] table = slots;
         int firstSlot = partition << slotBits;
@@ -137,7 +137,7 @@ public final class SentKeys {
         for (int i = from; i < end; i++) {
             long hi = keys[2 * i];
             long lo = keys[2 * i + 1];
-            int slot = 2 * (firstSlot | ((int) Hash.of(hi, lo) & mask));
+            int slot = 2 * (firstSlot | ((int) KeyHash.of(hi, lo) & mask));
             // As above, a zero key is never dropped.
             if (table[slot] != hi || table[slot + 1] != lo || (hi | lo) == 0) {
                 table[slot] = hi;
@@ -149,11 +149,11 @@ public final class SentKeys {
     }
 
     /** Moves a successor to another index. Its payload stays in place. */
-    private void move(Successors successors, int from, int to) {
+    private void move(SuccessorBatch successors, int from, int to) {
         System.arraycopy(successors.keys(), from * keyWords, successors.keys(), to * keyWords, keyWords);
         successors.origins()[to] = successors.origins()[from];
-        if (successors.offsets().length > 0) {
-            successors.offsets()[to] = successors.offsets()[from];
+        if (successors.payloadOffsets().length > 0) {
+            successors.payloadOffsets()[to] = successors.payloadOffsets()[from];
         }
     }
 
@@ -165,7 +165,7 @@ public final class SentKeys {
             slots = new long[(partitions << slotBits) * keyWords];
             for (int i = 0; i < old.length / keyWords; i++) {
                 // The slot is given by the low slotBits bits of the hash.
-                int slotInPartition = (int) Hash.at(old, i * keyWords, keyWords) & ((1 << slotBits) - 1);
+                int slotInPartition = (int) KeyHash.ofKeyAt(old, i * keyWords, keyWords) & ((1 << slotBits) - 1);
                 // Skip empty slots, whose zero key hashes to 0. A real key that hashes to slot 0 is lost too, which
                 // only means that it may be sent again.
                 if (slotInPartition != 0) {

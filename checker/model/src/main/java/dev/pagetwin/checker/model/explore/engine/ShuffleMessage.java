@@ -13,7 +13,7 @@ public record ShuffleMessage(long address, long[] words) {
     private static final int SEQUENCE_BITS = 52;
 
     /** The sequence number of the {@link SliceReport}, which follows all successors. */
-    static final long LAST = (1L << SEQUENCE_BITS) - 1;
+    static final long REPORT_SEQUENCE_NUMBER = (1L << SEQUENCE_BITS) - 1;
 
     /** The address of a message for a slice, with its sequence number. */
     public static long address(int slice, long sequenceNumber) {
@@ -26,7 +26,7 @@ public record ShuffleMessage(long address, long[] words) {
     }
 
     /** The sequence number of an address. */
-    static long place(long address) {
-        return address & LAST;
+    static long sequenceNumber(long address) {
+        return address & REPORT_SEQUENCE_NUMBER;
     }
 }

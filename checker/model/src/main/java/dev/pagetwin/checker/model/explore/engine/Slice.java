@@ -12,14 +12,14 @@ import java.util.stream.IntStream;
  * thread or Spark task owns a slice.
  *
  * <p>A slice holds the keys of all its visited states, its part of the frontier (the states to expand next), the links
- * from the frontier's states to their parents, and statistics. {@link SliceWork} fills it, and it does not change
+ * from the frontier's states to their parents, and statistics. {@link SliceWorker} fills it, and it does not change
  * afterwards. It depends only on the previous slice and the messages received, so Spark can recompute a lost one.
  */
 public final class Slice implements Serializable {
     private static final long serialVersionUID = 1;
 
     /** Length of the summary header: frontier size and bytes used. */
-    static final int HEAD = 2;
+    static final int SUMMARY_HEADER_WORDS = 2;
 
     /** The index in a summary of the number of frontier states. */
     static final int SUMMARY_STATES = 0;
@@ -42,7 +42,7 @@ public final class Slice implements Serializable {
     /** The frontier. A chunk is an array of consecutive encoded states of one partition. */
     long[][] chunks = {};
 
-    /** For each partition, the encoded {@link Links} from its frontier states to their parents. */
+    /** For each partition, the encoded {@link ParentLinks} from its frontier states to their parents. */
     byte[][] links = {};
 
     /** For each action, the number of frontier states that were first reached through it. */
@@ -132,17 +132,17 @@ public final class Slice implements Serializable {
     }
 
     /**
-     * The statistics that {@link SlicedSearch} adds up, as one array that Spark can send: the header, then
+     * The statistics that {@link SearchCoordinator} adds up, as one array that Spark can send: the header, then
      * {@link #newStatesByAction}, then the {@link #report}.
      */
     public long[] summary() {
-        long[] summary = new long[HEAD + newStatesByAction.length + report.length];
+        long[] summary = new long[SUMMARY_HEADER_WORDS + newStatesByAction.length + report.length];
         for (int states : chunkSizes) {
             summary[SUMMARY_STATES] += states;
         }
         summary[SUMMARY_BYTES] = bytes();
-        System.arraycopy(newStatesByAction, 0, summary, HEAD, newStatesByAction.length);
-        System.arraycopy(report, 0, summary, HEAD + newStatesByAction.length, report.length);
+        System.arraycopy(newStatesByAction, 0, summary, SUMMARY_HEADER_WORDS, newStatesByAction.length);
+        System.arraycopy(report, 0, summary, SUMMARY_HEADER_WORDS + newStatesByAction.length, report.length);
         return summary;
     }
 
@@ -153,31 +153,31 @@ public final class Slice implements Serializable {
 
     /**
      * The slice that owns a partition, if {@code partitions} partitions are spread evenly over {@code slices} slices.
-     * The inverse of {@link #first}.
+     * The inverse of {@link #firstPartitionOf}.
      */
-    static int of(int partition, int slices, int partitions) {
+    static int ownerOfPartition(int partition, int slices, int partitions) {
         return (int) (((long) partition * slices + slices - 1) / partitions);
     }
 
     /** The first partition of a slice. */
-    static int first(int slice, int slices, int partitions) {
+    static int firstPartitionOf(int slice, int slices, int partitions) {
         return (int) ((long) slice * partitions / slices);
     }
 
     /** The slice that holds the parent link of the state at {@code position}. */
-    public static int holding(long position, int slices, int partitions) {
-        return of(StatePosition.partitionOf(position), slices, partitions);
+    public static int ownerOfPosition(long position, int slices, int partitions) {
+        return ownerOfPartition(StatePosition.partitionOf(position), slices, partitions);
     }
 
     /** Looks up a state's parent in the links of its slice. */
-    public static Origins.Origin origin(byte[][] links, long position, int slices, int partitions) {
+    public static ParentLookup.ParentLink findParentLink(byte[][] links, long position, int slices, int partitions) {
         int partition = StatePosition.partitionOf(position);
-        int firstOfSlice = first(of(partition, slices, partitions), slices, partitions);
-        Links.Reader reader = Links.of(links[partition - firstOfSlice]).reader();
+        int firstOfSlice = firstPartitionOf(ownerOfPartition(partition, slices, partitions), slices, partitions);
+        ParentLinks.Reader reader = ParentLinks.fromBytes(links[partition - firstOfSlice]).reader();
         // The links are delta-encoded, so all earlier links must be read first.
         for (long i = StatePosition.indexOf(position); i >= 0; i--) {
             reader.next();
         }
-        return new Origins.Origin(reader.parent(), reader.ordinal());
+        return new ParentLookup.ParentLink(reader.parent(), reader.ordinal());
     }
 }

@@ -18,39 +18,39 @@ final class SliceReport {
 
     private SliceReport() {}
 
-    static long[] of(Tally tally, Violations violations) {
-        int actions = tally.enabled.length;
+    static long[] encode(LevelCounts tally, FirstViolations violations) {
+        int actions = tally.statesEnablingAction.length;
         long[] words = new long[HEADER_WORDS + 2 * actions + tally.counters.length];
         words[TRANSITIONS] = tally.transitions;
         words[BAD_STATE] = violations.badStatePosition();
         words[BAD_STEP_PARENT] = violations.badStepParentPosition();
         words[BAD_STEP_ORDINAL] = violations.badStepOrdinal();
         words[STALLED_STATE] = violations.stalledStatePosition();
-        System.arraycopy(tally.enabled, 0, words, HEADER_WORDS, actions);
-        System.arraycopy(tally.taken, 0, words, HEADER_WORDS + actions, actions);
+        System.arraycopy(tally.statesEnablingAction, 0, words, HEADER_WORDS, actions);
+        System.arraycopy(tally.transitionsByAction, 0, words, HEADER_WORDS + actions, actions);
         System.arraycopy(tally.counters, 0, words, HEADER_WORDS + 2 * actions, tally.counters.length);
         return words;
     }
 
     /** Merges the report at offset {@code from}. The report is empty if nothing was expanded. */
-    static void add(long[] words, int from, Tally tally, Violations violations) {
+    static void decodeAndAdd(long[] words, int from, LevelCounts tally, FirstViolations violations) {
         if (from == words.length) {
             return;
         }
-        int actions = tally.enabled.length;
+        int actions = tally.statesEnablingAction.length;
         tally.transitions += words[from + TRANSITIONS];
-        if (words[from + BAD_STATE] != Violations.NONE) {
-            violations.badState(words[from + BAD_STATE]);
+        if (words[from + BAD_STATE] != FirstViolations.NONE) {
+            violations.recordBadState(words[from + BAD_STATE]);
         }
-        if (words[from + BAD_STEP_PARENT] != Violations.NONE) {
-            violations.badStep(words[from + BAD_STEP_PARENT], (int) words[from + BAD_STEP_ORDINAL]);
+        if (words[from + BAD_STEP_PARENT] != FirstViolations.NONE) {
+            violations.recordBadStep(words[from + BAD_STEP_PARENT], (int) words[from + BAD_STEP_ORDINAL]);
         }
-        violations.stalledState(words[from + STALLED_STATE]);
+        violations.recordStalledState(words[from + STALLED_STATE]);
         int enabledOffset = from + HEADER_WORDS;
         int takenOffset = enabledOffset + actions;
         int countersOffset = takenOffset + actions;
-        Totals.add(tally.enabled, Arrays.copyOfRange(words, enabledOffset, takenOffset));
-        Totals.add(tally.taken, Arrays.copyOfRange(words, takenOffset, countersOffset));
-        Totals.add(tally.counters, Arrays.copyOfRange(words, countersOffset, words.length));
+        SearchTotals.add(tally.statesEnablingAction, Arrays.copyOfRange(words, enabledOffset, takenOffset));
+        SearchTotals.add(tally.transitionsByAction, Arrays.copyOfRange(words, takenOffset, countersOffset));
+        SearchTotals.add(tally.counters, Arrays.copyOfRange(words, countersOffset, words.length));
     }
 }

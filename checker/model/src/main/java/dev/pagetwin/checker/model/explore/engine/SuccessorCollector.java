@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-import dev.pagetwin.checker.model.explore.engine.keys.Hash;
+import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
 import dev.pagetwin.checker.model.explore.engine.keys.RecentKeys;
 import java.util.Arrays;
 
 /**
- * Collects the successors that an {@link Expansion} finds for one chunk of states, and drops most duplicates among
- * them. At the end of the chunk, it sorts them by hash partition into a {@link Successors} batch. The arrays are reused
+ * Collects the successors that an {@link ChunkExpander} finds for one chunk of states, and drops most duplicates among
+ * them. At the end of the chunk, it sorts them by hash partition into a {@link SuccessorBatch} batch. The arrays are reused
  * for the next chunk.
  *
  * <p>A successor's <em>key</em> identifies it, its <em>payload</em> is its full encoding, and its <em>origin</em> says
- * how it was reached; see {@link Successors#origin}.
+ * how it was reached; see {@link SuccessorBatch#packOrigin}.
  */
 final class SuccessorCollector {
     /** The number of successors for which the arrays have room at first. */
@@ -37,7 +37,7 @@ final class SuccessorCollector {
     private int successorCount;
 
     /** The batch for this chunk. Payloads go into it at once, and keys and origins at the chunk's end. */
-    private Successors batch;
+    private SuccessorBatch batch;
 
     SuccessorCollector(Model model, int partitionBits) {
         this.keyWords = model.keys().words();
@@ -49,11 +49,11 @@ final class SuccessorCollector {
         this.keys = new long[keyWords * INITIAL_CAPACITY];
         this.origins = new long[INITIAL_CAPACITY];
         this.payloadOffsets = new int[hasPayloads ? INITIAL_CAPACITY : 0];
-        this.batch = new Successors(keyWords, hasPayloads);
+        this.batch = new SuccessorBatch(keyWords, hasPayloads);
     }
 
     /** Starts to collect the successors of the chunk whose first state has this position. */
-    void beginChunk(Successors output, long chunkPosition) {
+    void beginChunk(SuccessorBatch output, long chunkPosition) {
         batch = output;
         batch.begin(chunkPosition);
         successorCount = 0;
@@ -63,12 +63,12 @@ final class SuccessorCollector {
 
     /** Sorts the collected successors into the batch. */
     void endChunk() {
-        batch.fill(keys, origins, payloadOffsets, successorCount, countByPartition, partitionBits);
+        batch.fillSortedByPartition(keys, origins, payloadOffsets, successorCount, countByPartition, partitionBits);
     }
 
     /** Collects a successor whose one-word key is the whole state. */
     void add(long origin, long key) {
-        long hash = Hash.of(key);
+        long hash = KeyHash.of(key);
         boolean isNew = recentKeys.add(hash, key);
         if (isNew) {
             int index = appendOrigin(origin, hash);
@@ -78,7 +78,7 @@ final class SuccessorCollector {
 
     /** Collects a successor whose payload is in {@code words}. If keys have only one word, {@code hi} is ignored. */
     void add(long origin, long hi, long lo, long[] words, int from, int length) {
-        long hash = keyWords == 1 ? Hash.of(lo) : Hash.of(hi, lo);
+        long hash = keyWords == 1 ? KeyHash.of(lo) : KeyHash.of(hi, lo);
         boolean isNew = keyWords == 1 ? recentKeys.add(hash, lo) : recentKeys.add(hash, hi, lo);
         if (!isNew) {
             return;
@@ -91,7 +91,7 @@ final class SuccessorCollector {
             keys[2 * index + 1] = lo;
         }
         if (hasPayloads) {
-            payloadOffsets[index] = batch.carry(words, from, length, payloadsVaryInLength);
+            payloadOffsets[index] = batch.appendPayload(words, from, length, payloadsVaryInLength);
         }
     }
 
@@ -102,7 +102,7 @@ final class SuccessorCollector {
             growByHalf();
         }
         origins[index] = origin;
-        countByPartition[Hash.partition(hash, partitionBits)]++;
+        countByPartition[KeyHash.partitionOf(hash, partitionBits)]++;
         successorCount = index + 1;
         return index;
     }

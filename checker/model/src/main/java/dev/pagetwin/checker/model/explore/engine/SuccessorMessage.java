@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-import dev.pagetwin.checker.model.explore.engine.keys.Hash;
+import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
 
 /**
  * The format of a {@link ShuffleMessage} that carries successor states from one slice of the search to another, and a
@@ -9,7 +9,7 @@ import dev.pagetwin.checker.model.explore.engine.keys.Hash;
  * <ol>
  *   <li>the number n;
  *   <li>n keys, which identify the states;
- *   <li>n origins, each with a successor's parent, ordinal and action; see {@link Successors#origin};
+ *   <li>n origins, each with a successor's parent, ordinal and action; see {@link SuccessorBatch#packOrigin};
  *   <li>n payloads, the encoded states, unless each state is its own key. A payload of variable length starts with the
  *       length of its rest.
  * </ol>
@@ -39,7 +39,7 @@ final class SuccessorMessage {
     SuccessorMessage(ShuffleMessage message, int keyWords, int payloadWords) {
         this.keyWords = keyWords;
         this.payloadWords = payloadWords;
-        this.firstParent = ShuffleMessage.place(message.address());
+        this.firstParent = ShuffleMessage.sequenceNumber(message.address());
         this.words = message.words();
         this.count = (int) words[0];
         this.originsOffset = KEYS_OFFSET + count * keyWords;
@@ -47,14 +47,14 @@ final class SuccessorMessage {
     }
 
     /** Encodes the successors of a batch whose indices are in [from, end). */
-    static long[] encode(Successors batch, int from, int end, int keyWords, int payloadWords) {
+    static long[] encode(SuccessorBatch batch, int from, int end, int keyWords, int payloadWords) {
         int count = end - from;
         int originsOffset = KEYS_OFFSET + count * keyWords;
         int payloadsOffset = originsOffset + count;
         int messageLength = payloadsOffset;
         if (payloadWords != 0) {
             for (int i = from; i < end; i++) {
-                messageLength += payloadLength(batch.payload(), batch.offsets()[i], payloadWords);
+                messageLength += payloadLength(batch.payload(), batch.payloadOffsets()[i], payloadWords);
             }
         }
 
@@ -65,8 +65,8 @@ final class SuccessorMessage {
         if (payloadWords != 0) {
             int offset = payloadsOffset;
             for (int i = from; i < end; i++) {
-                int length = payloadLength(batch.payload(), batch.offsets()[i], payloadWords);
-                System.arraycopy(batch.payload(), batch.offsets()[i], words, offset, length);
+                int length = payloadLength(batch.payload(), batch.payloadOffsets()[i], payloadWords);
+                System.arraycopy(batch.payload(), batch.payloadOffsets()[i], words, offset, length);
                 offset += length;
             }
         }
@@ -82,12 +82,12 @@ final class SuccessorMessage {
     void deliverTo(PartitionInbox inbox, int partition, int partitionBits) {
         while (nextIndex < count) {
             int keyOffset = KEYS_OFFSET + nextIndex * keyWords;
-            long hash = Hash.at(words, keyOffset, keyWords);
-            if (Hash.partition(hash, partitionBits) != partition) {
+            long hash = KeyHash.ofKeyAt(words, keyOffset, keyWords);
+            if (KeyHash.partitionOf(hash, partitionBits) != partition) {
                 return;
             }
             long origin = words[originsOffset + nextIndex];
-            inbox.add(words, keyOffset, payloadOffset, hash, firstParent + Successors.parent(origin), origin);
+            inbox.add(words, keyOffset, payloadOffset, hash, firstParent + SuccessorBatch.parentIndexOf(origin), origin);
             payloadOffset += payloadLength(words, payloadOffset, payloadWords);
             nextIndex++;
         }

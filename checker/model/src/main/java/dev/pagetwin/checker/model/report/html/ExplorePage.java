@@ -40,7 +40,7 @@ public final class ExplorePage {
         Map<String, Long> states = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
         for (ExplorationResult row : report.rows()) {
-            String name = row.question().preset().name();
+            String name = row.settings().preset().name();
             long distinctStates = row.outcome().distinct();
             states.put(name, distinctStates);
             rows.add(List.of(
@@ -48,7 +48,7 @@ public final class ExplorePage {
                     Plots.withCommas(distinctStates),
                     Plots.withCommas(row.outcome().transitions()),
                     String.valueOf(row.depth()),
-                    String.valueOf(row.stuck()),
+                    String.valueOf(row.stuckStates()),
                     report.describeOutcome(row)));
         }
         return new Section(
@@ -67,7 +67,7 @@ public final class ExplorePage {
             for (int depth = 0; depth < newStatesByDepth.size(); depth++) {
                 points.add(new Point(depth, newStatesByDepth.get(depth)));
             }
-            curves.put(row.question().preset().name(), points);
+            curves.put(row.settings().preset().name(), points);
         }
         return new Section(
                 "New states at each depth",
@@ -80,16 +80,16 @@ public final class ExplorePage {
     private static Section operationsByPresetSection(ExploreReport report) {
         // Each preset's taken() maps an operation to how often it ran. Add these counts up over all presets.
         Map<String, Long> totals = new TreeMap<>();
-        report.rows().forEach(row -> row.taken().forEach((name, count) -> totals.merge(name, count, Long::sum)));
+        report.rows().forEach(row -> row.countsByOperation().forEach((name, count) -> totals.merge(name, count, Long::sum)));
         List<String> presets = report.rows().stream()
-                .map(row -> row.question().preset().name())
+                .map(row -> row.settings().preset().name())
                 .toList();
         List<List<Plots.Cell>> cells = new ArrayList<>();
         for (ExplorationResult row : report.rows()) {
             List<Plots.Cell> line = new ArrayList<>();
             for (String op : totals.keySet()) {
                 line.add(operationCell(
-                        row.question().preset().name(), op, row.taken().get(op)));
+                        row.settings().preset().name(), op, row.countsByOperation().get(op)));
             }
             cells.add(line);
         }

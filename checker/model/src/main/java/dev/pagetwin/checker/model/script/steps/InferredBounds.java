@@ -23,7 +23,7 @@ import java.util.Set;
  * predefined machine. The machine must hold everything that the steps name or allocate. For example, a step with
  * {@code mm=B va=v3} needs two processes and four virtual pages.
  *
- * <p>{@link #of} raises the sizes in stages: for the arguments that steps give, for the file's own settings, for the
+ * <p>{@link #infer} raises the sizes in stages: for the arguments that steps give, for the file's own settings, for the
  * arguments that steps omit, and for a {@code finish} line, which finishes the calls in progress. Then it rounds the
  * sizes up to whole folios.
  */
@@ -62,7 +62,7 @@ final class InferredBounds {
      *
      * @param settings the sizes that the file gives itself
      */
-    static Map<String, Integer> of(List<WrittenLine> lines, Map<String, Word> settings) throws CexException {
+    static Map<String, Integer> infer(List<WrittenLine> lines, Map<String, Word> settings) throws CexException {
         List<WrittenStep> steps = WrittenLine.steps(lines);
         InferredBounds inferred = new InferredBounds();
         inferred.includeMinimum();

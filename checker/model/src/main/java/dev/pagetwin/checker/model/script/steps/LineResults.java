@@ -31,8 +31,8 @@ public final class LineResults {
     private static final Set<Class<? extends Op>> NEVER_IGNORED = Set.of(
             Munmap.class, Mprotect.class, Mremap.class, Mlock.class, Munlock.class, Punch.class, Ptrace.Poke.class);
 
-    private final List<String> withoutEffect = new ArrayList<>();
-    private final List<String> failed = new ArrayList<>();
+    private final List<String> linesWithoutEffect = new ArrayList<>();
+    private final List<String> linesWithErrno = new ArrayList<>();
     private @Nullable String wrongResult;
 
     LineResults() {}
@@ -47,10 +47,10 @@ public final class LineResults {
                         + expected.text();
             }
         } else if (result instanceof Result.Failed) {
-            failed.add(subject + " " + result.text());
+            linesWithErrno.add(subject + " " + result.text());
         } else if (mayBeIgnored(step) && withoutExpectedContents(before).equals(withoutExpectedContents(after))) {
             boolean pageout = op instanceof Madvise madvise && madvise.advice() == Advice.PAGEOUT;
-            withoutEffect.add(subject + " changes nothing" + (pageout ? " (to swap, use the reclaim steps)" : ""));
+            linesWithoutEffect.add(subject + " changes nothing" + (pageout ? " (to swap, use the reclaim steps)" : ""));
         }
     }
 
@@ -83,12 +83,12 @@ public final class LineResults {
     }
 
     /** Describes each line without an expected result that the kernel has passed over. */
-    public List<String> withoutEffect() {
-        return withoutEffect;
+    public List<String> linesWithoutEffect() {
+        return linesWithoutEffect;
     }
 
     /** Describes each line without an expected result that has given an errno. */
-    public List<String> failed() {
-        return failed;
+    public List<String> linesWithErrno() {
+        return linesWithErrno;
     }
 }

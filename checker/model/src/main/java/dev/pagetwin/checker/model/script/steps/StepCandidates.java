@@ -77,7 +77,7 @@ public final class StepCandidates {
     }
 
     /** The candidates for a line. {@code file} is the file's name, for error messages. */
-    static StepCandidates of(WrittenStep step, Bounds bounds, String file) throws CexException {
+    static StepCandidates forWrittenStep(WrittenStep step, Bounds bounds, String file) throws CexException {
         List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
         for (OpKind.Arg arg : step.kind().args()) {
             Word given = step.arguments().get(arg.name());
@@ -111,7 +111,7 @@ public final class StepCandidates {
      *
      * @throws CexException if the text is not a step within the machine's bounds
      */
-    public static Op read(String text, Machine machine) throws CexException {
+    public static Op parseAndComplete(String text, Machine machine) throws CexException {
         // Treat the text as line 1 of a file without a name. A Line may be joined from several pieces, and has one
         // here.
         Line.Piece wholeLine = new Line.Piece(/* offset= */ 0, /* lineNumber= */ 1, /* charactersBefore= */ 0);
@@ -122,7 +122,7 @@ public final class StepCandidates {
         if (step.expected() != null) {
             throw name.unexpected("a result", "only a step");
         }
-        return of(step, machine.bounds(), /* file= */ "")
+        return forWrittenStep(step, machine.bounds(), /* file= */ "")
                 .choose(machine, /* expected= */ null, /* inRelease= */ op -> true);
     }
 
@@ -130,7 +130,7 @@ public final class StepCandidates {
      * The candidates for one kind of operation. {@code values} lists the values of each argument, in order of
      * preference.
      */
-    public static StepCandidates of(OpKind kind, Function<OpKind.Arg, List<@Nullable Object>> values) {
+    public static StepCandidates forKind(OpKind kind, Function<OpKind.Arg, List<@Nullable Object>> values) {
         List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
         for (OpKind.Arg arg : kind.args()) {
             valuesByArgument.add(values.apply(arg));

@@ -53,7 +53,7 @@ public final class StepFile {
                 throw new CexException(
                         name, step.line(), /* column= */ 1, "a bulk step needs the bounds line of its counterexample");
             }
-            candidates.add(StepCandidates.of(step, bounds, name));
+            candidates.add(StepCandidates.forWrittenStep(step, bounds, name));
         }
     }
 
@@ -64,7 +64,7 @@ public final class StepFile {
             String keyword = keyword(line.words()).text();
             if (Ops.named(keyword) != null) {
                 hasStep = true;
-            } else if (!StepSettings.KEYWORDS.contains(keyword) && !keyword.equals(Finish.WORD)) {
+            } else if (!StepSettings.KEYWORDS.contains(keyword) && !keyword.equals(FinishKeyword.WORD)) {
                 return false;
             }
         }
@@ -84,9 +84,9 @@ public final class StepFile {
             Word keyword = keyword(words);
             // A wrapped line has one piece for each line of the file. Errors name the first.
             int number = line.pieces().get(0).lineNumber();
-            if (keyword.is(Finish.WORD)) {
+            if (keyword.is(FinishKeyword.WORD)) {
                 if (words.hasMore()) {
-                    throw words.next().unexpected("nothing after " + Finish.WORD);
+                    throw words.next().unexpected("nothing after " + FinishKeyword.WORD);
                 }
                 steps.add(new WrittenLine.FinishLine(number));
             } else if (!StepSettings.KEYWORDS.contains(keyword.text())) {
@@ -134,7 +134,7 @@ public final class StepFile {
      * @throws BadInput if a step is not possible, and the file does not expect that rejection
      */
     public LineResults runIn(LiveRun run) {
-        StepRun steps = new StepRun(name, settings.release(), run);
+        StepFileExecution steps = new StepFileExecution(name, settings.release(), run);
         Iterator<StepCandidates> candidatesOfSteps = candidates.iterator();
         for (WrittenLine line : lines) {
             if (steps.isOver()) {

@@ -68,7 +68,7 @@ final class StepSettings {
         Preset base = preset;
         Map<String, String> defaults = new HashMap<>();
         if (base == null) {
-            InferredBounds.of(lines, sizes).forEach((name, size) -> defaults.put(name, size.toString()));
+            InferredBounds.infer(lines, sizes).forEach((name, size) -> defaults.put(name, size.toString()));
         } else {
             defaults.putAll(parsePairs(CexPrinter.formatBounds(base.bounds())));
         }

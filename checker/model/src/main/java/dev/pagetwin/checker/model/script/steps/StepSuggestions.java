@@ -26,7 +26,7 @@ final class StepSuggestions {
     static List<String> possibleSteps(Machine machine, Predicate<Op> inRelease) {
         List<String> steps = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
-            StepCandidates candidates = StepCandidates.of(kind, arg -> valuesToTry(arg, machine.bounds()));
+            StepCandidates candidates = StepCandidates.forKind(kind, arg -> valuesToTry(arg, machine.bounds()));
             Op op = candidates.firstPossible(machine, inRelease);
             if (op != null) {
                 steps.add(abbreviated(op));

@@ -14,13 +14,13 @@ import dev.pagetwin.checker.model.twin.NotApplicable;
  */
 public record TakenSteps(LiveRun run, LineResults lines, String transcript) {
     /** @throws BadInput if the file is malformed, does not suit the design, or has a step that is not possible */
-    public static TakenSteps of(String name, byte[] bytes, Design design, Compare compare) {
+    public static TakenSteps parseAndRun(String name, byte[] bytes, Design design, Compare compare) {
         try {
             StepFile file = StepFile.parse(name, bytes);
             LiveRun run = file.boot(design, compare);
-            Transcript transcript = Transcript.following(run);
+            Transcript transcript = Transcript.startRecording(run);
             LineResults lines = file.runIn(run);
-            return new TakenSteps(run, lines, run.hasFailed() ? "" : transcript.close());
+            return new TakenSteps(run, lines, run.hasFailed() ? "" : transcript.stopAndGetText());
         } catch (NotApplicable reason) {
             throw new BadInput(name + ": " + reason.getMessage());
         } catch (CexException e) {

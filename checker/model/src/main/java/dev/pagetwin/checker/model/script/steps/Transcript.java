@@ -45,8 +45,8 @@ public final class Transcript {
         text.append("profile ").append(CexPrinter.formatProfile(bounds.profile())).append('\n');
     }
 
-    /** Records each step of a run that has just begun, until {@link #close} is called. */
-    public static Transcript following(LiveRun run) {
+    /** Records each step of a run that has just begun, until {@link #stopAndGetText} is called. */
+    public static Transcript startRecording(LiveRun run) {
         Transcript transcript = new Transcript(run);
         run.afterEachStep(transcript::add);
         return transcript;
@@ -68,7 +68,7 @@ public final class Transcript {
     }
 
     /** Stops following a run that has not failed, and returns the text. */
-    public String close() {
+    public String stopAndGetText() {
         run.afterEachStep(op -> {});
         showChanges();
         return text.toString();

@@ -15,6 +15,6 @@ sealed interface WrittenLine permits WrittenStep, WrittenLine.FinishLine {
                 .toList();
     }
 
-    /** The word {@link Finish#WORD}. */
+    /** The word {@link FinishKeyword#WORD}. */
     record FinishLine(int line) implements WrittenLine {}
 }

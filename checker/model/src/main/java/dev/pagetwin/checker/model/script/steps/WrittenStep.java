@@ -73,7 +73,7 @@ record WrittenStep(
         if (name.text().endsWith(OLD_SUFFIX)) {
             String step = name.text().substring(0, name.text().length() - OLD_SUFFIX.length());
             throw name.mistake("write '" + step + "' for " + name.text() + "; each line is one step, and '"
-                    + Finish.WORD + "' completes the calls in progress");
+                    + FinishKeyword.WORD + "' completes the calls in progress");
         }
         try {
             return StepReader.parseOpKind(name);

@@ -69,7 +69,7 @@ record Dials(int dials, int positions, Form form, long bad, long badStepFrom) im
         private final long[] at = new long[dials];
 
         @Override
-        public void initial(Sink sink) {
+        public void emitInitialStates(Sink sink) {
             Arrays.fill(at, 0);
             hand(sink, 0);
             hand(sink, 0);
@@ -89,12 +89,12 @@ record Dials(int dials, int positions, Form form, long bad, long badStepFrom) im
                 length--;
             }
             if (form == Form.KEY_ONLY) {
-                sink.next(action, number());
+                sink.successor(action, number());
             } else if (form == Form.EXACT_WITH_PAYLOAD) {
-                sink.next(action, 0, number(), at, 0, length);
+                sink.successor(action, 0, number(), at, 0, length);
             } else {
-                fingerprint.of(at, 0, length);
-                sink.next(action, fingerprint.hi(), fingerprint.lo(), at, 0, length);
+                fingerprint.compute(at, 0, length);
+                sink.successor(action, fingerprint.hi(), fingerprint.lo(), at, 0, length);
             }
         }
 
@@ -122,7 +122,7 @@ record Dials(int dials, int positions, Form form, long bad, long badStepFrom) im
             boolean badStep = number() == badStepFrom;
             for (int i = 0; i < dials; i++) {
                 if (badStep && i == 1) {
-                    sink.broken(1, "bad step");
+                    sink.violatingTransition(1, "bad step");
                     continue;
                 }
                 long before = at[i];

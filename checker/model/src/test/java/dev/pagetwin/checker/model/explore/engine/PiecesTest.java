@@ -12,11 +12,11 @@ class PiecesTest {
 
     @Test
     void linksRoundTrip() {
-        Links links = new Links();
+        ParentLinks links = new ParentLinks();
         for (int i = 0; i < 1000; i++) {
             links.add(StatePosition.pack(i / 100, i % 100L * 5000), i * 7);
         }
-        Links.Reader reader = links.reader();
+        ParentLinks.Reader reader = links.reader();
         for (int i = 0; i < 1000; i++) {
             assertThat(reader.next()).isTrue();
             assertThat(reader.parent()).isEqualTo(StatePosition.pack(i / 100, i % 100L * 5000));
@@ -34,7 +34,7 @@ class PiecesTest {
             for (int bit = 0; bit < 64 * length; bit++) {
                 Arrays.fill(words, 0);
                 words[bit / 64] = 1L << bit;
-                fingerprint.of(words, 0, length);
+                fingerprint.compute(words, 0, length);
                 assertThat(seen.add(List.of(fingerprint.hi(), fingerprint.lo())))
                         .isTrue();
             }
@@ -44,7 +44,7 @@ class PiecesTest {
 
     @Test
     void theForecastFollowsTheRatio() {
-        assertThat(Forecast.remainingStates(new long[] {1, 10, 100})).isEqualTo(-1);
-        assertThat(Forecast.remainingStates(new long[] {400, 200, 100})).isBetween(95L, 100L);
+        assertThat(RemainingStatesForecast.remainingStates(new long[] {1, 10, 100})).isEqualTo(-1);
+        assertThat(RemainingStatesForecast.remainingStates(new long[] {400, 200, 100})).isBetween(95L, 100L);
     }
 }

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.explore.PairModel;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.spec.preset.Presets;
 import dev.pagetwin.checker.model.explore.engine.keys.ArrivedKeys;
-import dev.pagetwin.checker.model.explore.engine.keys.Hash;
+import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
 import dev.pagetwin.checker.model.explore.engine.keys.SortedRuns;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -37,10 +37,10 @@ class SlicesTest {
 
     /** Expands a level into shuffle messages. */
     private interface Formula {
-        List<ShuffleMessage> sent(SliceWork work, Slice slice, int level, List<SentKeys> known);
+        List<ShuffleMessage> sent(SliceWorker work, Slice slice, int level, List<SentKeys> known);
     }
 
-    private static List<ShuffleMessage> plainly(SliceWork work, Slice slice, int level, List<SentKeys> known) {
+    private static List<ShuffleMessage> plainly(SliceWorker work, Slice slice, int level, List<SentKeys> known) {
         List<ShuffleMessage> messages = new ArrayList<>();
         work.expand(slice, level, known.get(slice.number)).forEachRemaining(messages::add);
         return messages;
@@ -51,13 +51,13 @@ class SlicesTest {
     }
 
     private static SearchResult sliced(Model model, int slices, Formula way) throws IOException {
-        SliceWork work = new SliceWork(model, PARTITIONS, slices);
-        SlicedSearch course = new SlicedSearch(model, ProgressListener.NONE);
+        SliceWorker work = new SliceWorker(model, PARTITIONS, slices);
+        SearchCoordinator course = new SearchCoordinator(model, ProgressListener.NONE);
         List<List<Slice>> levels = new ArrayList<>();
-        List<Slice> allSlices = IntStream.range(0, slices).mapToObj(work::empty).toList();
-        List<ShuffleMessage> messages = work.initial();
+        List<Slice> allSlices = IntStream.range(0, slices).mapToObj(work::emptySlice).toList();
+        List<ShuffleMessage> messages = work.initialMessages();
         List<SentKeys> known =
-                new ArrayList<>(IntStream.range(0, slices).mapToObj(work::sent).toList());
+                new ArrayList<>(IntStream.range(0, slices).mapToObj(work::newSentKeys).toList());
         do {
             List<Slice> next = new ArrayList<>();
             for (Slice slice : allSlices) {
@@ -70,14 +70,14 @@ class SlicesTest {
             }
             allSlices = next.stream().map(SlicesTest::carried).toList();
             levels.add(allSlices);
-            course.take(allSlices.stream().map(Slice::summary).toList());
+            course.addLevel(allSlices.stream().map(Slice::summary).toList());
             List<ShuffleMessage> sent = new ArrayList<>();
             allSlices.forEach(slice -> sent.addAll(way.sent(work, slice, levels.size(), known)));
             messages = sent;
         } while (course.hasMore());
-        return course.outcome((level, position) -> Slice.origin(
+        return course.outcome((level, position) -> Slice.findParentLink(
                 levels.get(level)
-                        .get(Slice.holding(position, slices, PARTITIONS))
+                        .get(Slice.ownerOfPosition(position, slices, PARTITIONS))
                         .links(),
                 position,
                 slices,
@@ -138,7 +138,7 @@ class SlicesTest {
             List<ShuffleMessage> messages = plainly(work, slice, level, known);
             SentKeys warm = known.get(slice.number);
             if (random.nextBoolean()) {
-                known.set(slice.number, work.sent(slice.number));
+                known.set(slice.number, work.newSentKeys(slice.number));
                 messages = plainly(work, slice, level, known);
                 // Both tables are of lower levels when the next one comes.
                 known.set(slice.number, random.nextBoolean() ? warm : known.get(slice.number));
@@ -159,14 +159,14 @@ class SlicesTest {
 
     @Test
     void sentKeysFitOnlyHigherLevelsOfTheirSlice() {
-        SliceWork work = new SliceWork(new Tangle(3000, 4, 1), PARTITIONS, 2);
-        SentKeys sent = work.sent(1);
-        assertThat(sent.fits(0)).isTrue();
-        work.expand(work.empty(1), 3, sent);
-        assertThat(sent.fits(3)).isFalse();
-        assertThat(sent.fits(4)).isTrue();
-        assertThatThrownBy(() -> work.expand(work.empty(1), 3, sent)).isInstanceOf(IllegalStateException.class);
-        assertThatThrownBy(() -> work.expand(work.empty(0), 4, sent)).isInstanceOf(IllegalStateException.class);
+        SliceWorker work = new SliceWorker(new Tangle(3000, 4, 1), PARTITIONS, 2);
+        SentKeys sent = work.newSentKeys(1);
+        assertThat(sent.isUsableAtLevel(0)).isTrue();
+        work.expand(work.emptySlice(1), 3, sent);
+        assertThat(sent.isUsableAtLevel(3)).isFalse();
+        assertThat(sent.isUsableAtLevel(4)).isTrue();
+        assertThatThrownBy(() -> work.expand(work.emptySlice(1), 3, sent)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> work.expand(work.emptySlice(0), 4, sent)).isInstanceOf(IllegalStateException.class);
     }
 
     @ParameterizedTest
@@ -183,16 +183,16 @@ class SlicesTest {
             for (int i = 0; i < 100; i++) {
                 keys[i * width] = random.nextInt(2000);
                 origins[i] = keys[i * width];
-                histogram[Hash.partition(Hash.at(keys, i * width, width), 2)]++;
+                histogram[KeyHash.partitionOf(KeyHash.ofKeyAt(keys, i * width, width), 2)]++;
             }
-            Successors batch = new Successors(width, /* carriesPayload= */ false);
-            batch.fill(keys, origins, new int[0], 100, histogram, 2);
-            sent.dropFrom(batch);
+            SuccessorBatch batch = new SuccessorBatch(width, /* carriesPayload= */ false);
+            batch.fillSortedByPartition(keys, origins, new int[0], 100, histogram, 2);
+            sent.removeAlreadySentFrom(batch);
             Set<Long> kept = new HashSet<>();
             for (int p = 0; p < 4; p++) {
-                for (int i = batch.start(p); i < batch.end(p); i++) {
+                for (int i = batch.startOfPartition(p); i < batch.endOfPartition(p); i++) {
                     assertThat(batch.keys()[i * width]).isEqualTo(batch.origins()[i]);
-                    assertThat(Hash.partition(Hash.at(batch.keys(), i * width, width), 2))
+                    assertThat(KeyHash.partitionOf(KeyHash.ofKeyAt(batch.keys(), i * width, width), 2))
                             .isEqualTo(p);
                     kept.add(batch.origins()[i]);
                 }
@@ -210,13 +210,13 @@ class SlicesTest {
     void everyPartitionIsInOneSlice() {
         for (int slices = 1; slices <= PARTITIONS; slices++) {
             for (int partition = 0; partition < PARTITIONS; partition++) {
-                int slice = Slice.of(partition, slices, PARTITIONS);
+                int slice = Slice.ownerOfPartition(partition, slices, PARTITIONS);
                 assertThat(partition)
-                        .isGreaterThanOrEqualTo(Slice.first(slice, slices, PARTITIONS))
-                        .isLessThan(Slice.first(slice + 1, slices, PARTITIONS));
+                        .isGreaterThanOrEqualTo(Slice.firstPartitionOf(slice, slices, PARTITIONS))
+                        .isLessThan(Slice.firstPartitionOf(slice + 1, slices, PARTITIONS));
             }
         }
-        assertThatThrownBy(() -> new SliceWork(new Dials(2, 2, Dials.Form.FIXED), PARTITIONS, PARTITIONS + 1))
+        assertThatThrownBy(() -> new SliceWorker(new Dials(2, 2, Dials.Form.FIXED), PARTITIONS, PARTITIONS + 1))
                 .hasMessageContaining("expected 1 to 64");
     }
 
@@ -230,21 +230,21 @@ class SlicesTest {
             long[] key = new long[width];
             for (int i = 0; i < 5000; i++) {
                 key[width - 1] = random.nextInt(30_000);
-                arrivals.add(key, 0, Hash.at(key, 0, width));
+                arrivals.add(key, 0, KeyHash.ofKeyAt(key, 0, width));
             }
-            runs = SortedRuns.with(runs, arrivals.runWithout(arrivals.in(runs)), width);
+            runs = SortedRuns.withRunAppended(runs, arrivals.sortedRunWithout(arrivals.arrivalsFoundIn(runs)), width);
             assertThat(runs.length).isLessThan(12);
         }
         ArrivedKeys arrived = new ArrivedKeys(width, 10);
         int keys = 0;
         for (long[] run : runs) {
             for (int at = 0; at < run.length; at += width) {
-                assertThat(arrived.add(run, at, Hash.at(run, at, width))).isTrue();
+                assertThat(arrived.add(run, at, KeyHash.ofKeyAt(run, at, width))).isTrue();
                 keys++;
             }
         }
         assertThat(keys).isEqualTo(arrived.size()).isBetween(28_000, 30_000);
-        long[] inOrder = arrived.runWithout(new BitSet());
+        long[] inOrder = arrived.sortedRunWithout(new BitSet());
         long[] merged = {};
         for (long[] run : runs) {
             merged = SortedRuns.merged(merged, run, width);
@@ -263,24 +263,24 @@ class SlicesTest {
             for (int n = random.nextInt(32); n >= 0; n--) {
                 key[0] = random.nextLong();
                 keys.add(key[0]);
-                arrivals.add(key, 0, Hash.at(key, 0, width));
+                arrivals.add(key, 0, KeyHash.ofKeyAt(key, 0, width));
             }
-            long[] run = arrivals.runWithout(new BitSet());
+            long[] run = arrivals.sortedRunWithout(new BitSet());
             Set<Long> found = new HashSet<>();
             for (int at = 0; at < run.length; at += width) {
                 found.add(run[at]);
             }
             assertThat(found).isEqualTo(keys);
-            assertThat(arrivals.in(new long[][] {run}).cardinality()).isEqualTo(keys.size());
+            assertThat(arrivals.arrivalsFoundIn(new long[][] {run}).cardinality()).isEqualTo(keys.size());
         }
     }
 
     @Test
     void theFirstStateThatStallsIsFound() throws IOException {
         SeededBug bug = SeededBugs.named("migration-waits-for-swap-fault");
-        Model model = new PairModel(Question.all(Presets.get(bug.preset()), bug.design(), /* symmetry= */ true)
+        Model model = new PairModel(ExplorationSettings.wholePreset(Presets.get(bug.preset()), bug.design(), /* symmetry= */ true)
                 .onlyMatching(bug::shownBy)
-                .within(bug.shortest() + 4));
+                .withDepthLimit(bug.shortest() + 4));
         SearchResult result = sliced(model, 7);
         assertThat(result.violation().ofProgress()).isTrue();
         assertThat(result).hasToString(searchLocally(model).toString());

@@ -51,12 +51,12 @@ record Tangle(int nodes, int degree, long seed) implements Model {
         private void hand(Sink sink, int to) {
             Arrays.fill(words, to);
             int length = 1 + to % 5;
-            fingerprint.of(words, 0, length);
-            sink.next(to % 2, fingerprint.hi(), fingerprint.lo(), words, 0, length);
+            fingerprint.compute(words, 0, length);
+            sink.successor(to % 2, fingerprint.hi(), fingerprint.lo(), words, 0, length);
         }
 
         @Override
-        public void initial(Sink sink) {
+        public void emitInitialStates(Sink sink) {
             hand(sink, 1);
             hand(sink, 0);
         }

@@ -77,7 +77,7 @@ public final class ArrivedKeys {
 
     /** The arrival number of the key at this offset, or -1. */
     private int arrivalNumberOf(long[] keys, int offset) {
-        return arrivalNumbers[findSlot(keys, offset, Hash.at(keys, offset, keyWords))] - 1;
+        return arrivalNumbers[findSlot(keys, offset, KeyHash.ofKeyAt(keys, offset, keyWords))] - 1;
     }
 
     /** The slot at which probing starts: the low 32 bits of the hash, scaled to the capacity. */
@@ -138,14 +138,14 @@ public final class ArrivedKeys {
         for (int i = 0; i < oldNumbers.length; i++) {
             if (oldNumbers[i] != 0) {
                 int offset = i * keyWords;
-                int slot = findSlot(oldSlots, offset, Hash.at(oldSlots, offset, keyWords));
+                int slot = findSlot(oldSlots, offset, KeyHash.ofKeyAt(oldSlots, offset, keyWords));
                 put(slot, oldSlots, offset, oldNumbers[i]);
             }
         }
     }
 
     /** The arrival numbers of the keys found in any of the sorted runs. */
-    public BitSet in(long[][] runs) {
+    public BitSet arrivalsFoundIn(long[][] runs) {
         BitSet found = new BitSet(size);
         if (size == 0) {
             return found;
@@ -162,7 +162,7 @@ public final class ArrivedKeys {
     }
 
     /** A sorted run of all keys whose arrival number is not in {@code duplicates}. */
-    public long[] runWithout(BitSet duplicates) {
+    public long[] sortedRunWithout(BitSet duplicates) {
         // First add the keys in table order, except for those whose probing has wrapped around.
         long[] run = new long[(size - duplicates.cardinality()) * keyWords];
         int runSize = 0;
@@ -182,7 +182,7 @@ public final class ArrivedKeys {
 
     /** Whether probing for the key in this slot wrapped around the end of the table. */
     private boolean isWrapped(int slot) {
-        return arrivalNumbers[slot] != 0 && homeSlot(Hash.at(slots, slot * keyWords, keyWords), capacity) > slot;
+        return arrivalNumbers[slot] != 0 && homeSlot(KeyHash.ofKeyAt(slots, slot * keyWords, keyWords), capacity) > slot;
     }
 
     /**

@@ -10,8 +10,8 @@ public final class SortedRuns {
 
     /** Compares the keys at two offsets: first by the low 32 bits of their hashes, then by their words. */
     static int compare(long[] left, int leftOffset, long[] right, int rightOffset, int keyWords) {
-        int leftHash = (int) Hash.at(left, leftOffset, keyWords);
-        int rightHash = (int) Hash.at(right, rightOffset, keyWords);
+        int leftHash = (int) KeyHash.ofKeyAt(left, leftOffset, keyWords);
+        int rightHash = (int) KeyHash.ofKeyAt(right, rightOffset, keyWords);
         if (leftHash != rightHash) {
             return Integer.compareUnsigned(leftHash, rightHash);
         }
@@ -44,7 +44,7 @@ public final class SortedRuns {
      * Returns the runs with one more appended. While the last run is at most twice as long as the new one, the two are
      * merged. The lengths thus fall geometrically, and the runs stay few.
      */
-    public static long[][] with(long[][] runs, long[] newRun, int keyWords) {
+    public static long[][] withRunAppended(long[][] runs, long[] newRun, int keyWords) {
         long[] last = newRun;
         int keptRuns = runs.length;
         while (keptRuns > 0 && runs[keptRuns - 1].length <= 2 * (long) last.length) {

@@ -53,8 +53,8 @@ final class MteExpander implements Expander {
     }
 
     @Override
-    public void initial(Sink sink) {
-        sink.next(0, 1L << at.switched);
+    public void emitInitialStates(Sink sink) {
+        sink.successor(0, 1L << at.switched);
     }
 
     @Override
@@ -144,7 +144,7 @@ final class MteExpander implements Expander {
     }
 
     private void emit(int action, long next) {
-        out.next(action, canon == null ? next : canon.of(next));
+        out.successor(action, canon == null ? next : canon.of(next));
     }
 
     private void faultIn(int i) {

@@ -17,19 +17,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Replay forward: expand each state again, and pick the successor with the next ordinal.
  * </ol>
  */
-final class Tracer {
+final class TraceRebuilder {
     private final Expander expander;
     private final Picker picker;
-    private final Origins origins;
+    private final ParentLookup origins;
 
-    Tracer(Model model, Origins origins) {
+    TraceRebuilder(Model model, ParentLookup origins) {
         this.expander = model.expander();
         this.picker = new Picker(model.payloadWords());
         this.origins = origins;
     }
 
     /** The first violation that expanding this level has found, with a shortest trace. */
-    SearchResult.Violation violation(Violations found, int level) {
+    SearchResult.Violation violation(FirstViolations found, int level) {
         if (found.hasBadState()) {
             ShortestTrace trace = replay(ordinalsLeadingTo(level, found.badStatePosition()));
             loadPicked();
@@ -61,7 +61,7 @@ final class Tracer {
     /** Takes the steps with these ordinals. The first ordinal selects the initial state. */
     private ShortestTrace replay(Deque<Integer> ordinals) {
         picker.want(ordinals.removeFirst());
-        expander.initial(picker);
+        expander.emitInitialStates(picker);
         long[] initial = picker.state();
         List<ShortestTrace.Step> steps = new ArrayList<>();
         for (int ordinal : ordinals) {
@@ -85,7 +85,7 @@ final class Tracer {
         Deque<Integer> ordinals = new ArrayDeque<>();
         long position = state;
         for (int level = depth; level >= 0; level--) {
-            Origins.Origin origin = origins.of(level, position);
+            ParentLookup.ParentLink origin = origins.parentOf(level, position);
             ordinals.addFirst(origin.ordinal());
             position = origin.parent();
         }
@@ -136,23 +136,23 @@ final class Tracer {
         }
 
         @Override
-        public void next(int byAction, long key) {
+        public void successor(int byAction, long key) {
             offer(byAction, new long[] {key});
         }
 
         @Override
-        public void next(int byAction, long hi, long lo, long[] words, int from, int length) {
+        public void successor(int byAction, long hi, long lo, long[] words, int from, int length) {
             // In a model without payloads, the one-word key is the whole state.
             offer(byAction, payloadWords == 0 ? new long[] {lo} : Arrays.copyOfRange(words, from, from + length));
         }
 
         @Override
-        public void stays(int byAction) {
+        public void selfLoop(int byAction) {
             toSkip--;
         }
 
         @Override
-        public void broken(int byAction, String broken) {
+        public void violatingTransition(int byAction, String broken) {
             if (toSkip == 0) {
                 brokenProperty = broken;
             }
@@ -160,7 +160,7 @@ final class Tracer {
         }
 
         @Override
-        public void stalls(String reason) {
+        public void stateStalls(String reason) {
             stall = reason;
         }
 

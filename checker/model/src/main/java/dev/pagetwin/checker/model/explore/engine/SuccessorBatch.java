@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-import dev.pagetwin.checker.model.explore.engine.keys.Hash;
+import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
 import java.util.Arrays;
 
 /**
- * The successors of one chunk of the frontier, ready to be sent. {@link Expansion} fills the batch and
- * {@link SliceWork} packs it into messages. The arrays are reused for the next chunk.
+ * The successors of one chunk of the frontier, ready to be sent. {@link ChunkExpander} fills the batch and
+ * {@link SliceWorker} packs it into messages. The arrays are reused for the next chunk.
  *
  * <p>Each successor has a key, an origin and, unless a state is its own key, a payload with the encoded state. They are
  * kept in parallel arrays, sorted by hash partition and then by the order of discovery.
@@ -14,18 +14,18 @@ import java.util.Arrays;
  * the chunk, the successor's ordinal (0 for the parent's first transition, and so on) in 24 bits, and the action in 12
  * bits.
  */
-final class Successors {
+final class SuccessorBatch {
     private static final int ACTION_BITS = 12;
     private static final int ORDINAL_BITS = 24;
     static final int MAX_ORDINALS = 1 << ORDINAL_BITS;
 
     private final int keyWords;
     private final boolean hasPayloads;
-    private long first;
-    private int[] starts = new int[0];
+    private long chunkPosition;
+    private int[] partitionStarts = new int[0];
     private long[] keys = new long[0];
     private long[] origins = new long[0];
-    private int[] offsets = new int[0];
+    private int[] payloadOffsets = new int[0];
     private long[] payload = new long[0];
     private int payloadUsed;
 
@@ -33,32 +33,32 @@ final class Successors {
      * @param keyWords words of a key
      * @param carriesPayload whether the states are more than their keys
      */
-    Successors(int keyWords, boolean carriesPayload) {
+    SuccessorBatch(int keyWords, boolean carriesPayload) {
         this.keyWords = keyWords;
         this.hasPayloads = carriesPayload;
     }
 
     /** The position of the first parent in its level. Batches arrive in this order. */
-    long first() {
-        return first;
+    long chunkPosition() {
+        return chunkPosition;
     }
 
     /** The number of successors. */
     int size() {
-        return starts.length == 0 ? 0 : starts[starts.length - 1];
+        return partitionStarts.length == 0 ? 0 : partitionStarts[partitionStarts.length - 1];
     }
 
     /** The start index of each partition's successors, followed by the total count. */
-    int[] starts() {
-        return starts;
+    int[] partitionStarts() {
+        return partitionStarts;
     }
 
-    int start(int partition) {
-        return starts[partition];
+    int startOfPartition(int partition) {
+        return partitionStarts[partition];
     }
 
-    int end(int partition) {
-        return starts[partition + 1];
+    int endOfPartition(int partition) {
+        return partitionStarts[partition + 1];
     }
 
     long[] keys() {
@@ -70,38 +70,38 @@ final class Successors {
     }
 
     /** The offset of each successor in {@link #payload()}. */
-    int[] offsets() {
-        return offsets;
+    int[] payloadOffsets() {
+        return payloadOffsets;
     }
 
     long[] origins() {
         return origins;
     }
 
-    static int parent(long origin) {
+    static int parentIndexOf(long origin) {
         return (int) (origin >>> (ACTION_BITS + ORDINAL_BITS));
     }
 
-    static int ordinal(long origin) {
+    static int ordinalOf(long origin) {
         return (int) (origin >>> ACTION_BITS) & (MAX_ORDINALS - 1);
     }
 
-    static int action(long origin) {
+    static int actionOf(long origin) {
         return (int) origin & ((1 << ACTION_BITS) - 1);
     }
 
-    static long origin(int parent, int ordinal, int action) {
+    static long packOrigin(int parent, int ordinal, int action) {
         return ((long) parent << ORDINAL_BITS | ordinal) << ACTION_BITS | action;
     }
 
     /** Starts a batch for the chunk whose first state has this position. */
     void begin(long firstParent) {
-        first = firstParent;
+        chunkPosition = firstParent;
         payloadUsed = 0;
     }
 
     /** Appends a payload, optionally length-prefixed; returns its offset. */
-    int carry(long[] words, int from, int length, boolean withLength) {
+    int appendPayload(long[] words, int from, int length, boolean withLength) {
         int need = payloadUsed + length + 1;
         if (need > payload.length) {
             int grownLength = payload.length + payload.length / 2 + 256;
@@ -123,7 +123,7 @@ final class Successors {
      * @param count their number
      * @param histogram the number of successors in each partition
      */
-    void fill(
+    void fillSortedByPartition(
             long[] foundKeys, long[] foundOrigins, int[] foundOffsets, int count, int[] histogram, int partitionBits) {
         int[] nextIndexByPartition = computeStarts(histogram);
         if (origins.length < count) {
@@ -132,11 +132,11 @@ final class Successors {
             keys = new long[room * keyWords];
             origins = new long[room];
             if (hasPayloads) {
-                offsets = new int[room];
+                payloadOffsets = new int[room];
             }
         }
         for (int i = 0; i < count; i++) {
-            int partition = Hash.partition(Hash.at(foundKeys, i * keyWords, keyWords), partitionBits);
+            int partition = KeyHash.partitionOf(KeyHash.ofKeyAt(foundKeys, i * keyWords, keyWords), partitionBits);
             int to = nextIndexByPartition[partition]++;
             origins[to] = foundOrigins[i];
             if (keyWords == 1) {
@@ -146,19 +146,19 @@ final class Successors {
                 keys[2 * to + 1] = foundKeys[2 * i + 1];
             }
             if (hasPayloads) {
-                offsets[to] = foundOffsets[i];
+                payloadOffsets[to] = foundOffsets[i];
             }
         }
     }
 
     /** Computes where each partition starts, and returns a copy of these indices. */
     private int[] computeStarts(int[] histogram) {
-        if (starts.length != histogram.length + 1) {
-            starts = new int[histogram.length + 1];
+        if (partitionStarts.length != histogram.length + 1) {
+            partitionStarts = new int[histogram.length + 1];
         }
         for (int p = 0; p < histogram.length; p++) {
-            starts[p + 1] = starts[p] + histogram[p];
+            partitionStarts[p + 1] = partitionStarts[p] + histogram[p];
         }
-        return Arrays.copyOf(starts, histogram.length);
+        return Arrays.copyOf(partitionStarts, histogram.length);
     }
 }

@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * work is still in progress and needs a {@code finish} line, or the page needs a fault first. This class recognises
  * both, and names the lines to add.
  */
-public final class StepRefusals {
+public final class RejectedStepAdvice {
     /** The rejections of a step that would have to wait for other work. */
     private static final Set<Rejection> WAITING = Set.of(
             Rejection.MMAP_LOCKED,
@@ -36,7 +36,7 @@ public final class StepRefusals {
     /** Enough for a swap-in, a COW fault and tag storage together. The limit ends a step that fails again and again. */
     private static final int MAX_FAULT_STEPS = 12;
 
-    private StepRefusals() {}
+    private RejectedStepAdvice() {}
 
     /** What to add before a step that the specification rejects; null if it lacks neither a finish nor a page fault. */
     public static @Nullable String advice(Op refused, Machine machine) {
@@ -45,7 +45,7 @@ public final class StepRefusals {
         List<String> unfinished = Finishing.unfinished(machine);
         boolean waits = (reason != null && WAITING.contains(reason)) || isInBusyProcess(op, machine);
         if (waits && !unfinished.isEmpty()) {
-            return "in progress: " + String.join(", ", unfinished) + "; add '" + Finish.WORD + "' before this step";
+            return "in progress: " + String.join(", ", unfinished) + "; add '" + FinishKeyword.WORD + "' before this step";
         }
         List<String> faults = missingFaults(op, machine);
         if (faults.isEmpty()) {

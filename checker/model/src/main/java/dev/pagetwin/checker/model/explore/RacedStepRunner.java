@@ -35,7 +35,7 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * <p>A <em>monitor</em> is a rule about the hardware events of a step. For coverage, this class counts the monitors
  * that have applied to the runs.
  */
-final class RacedSteps {
+final class RacedStepRunner {
     private static final int NO_MONITORS = 0;
 
     /** The size at which {@link #monitorsOfSafeChanges} is emptied. */
@@ -72,7 +72,7 @@ final class RacedSteps {
 
     private long[] loadedDesignState = {};
 
-    RacedSteps(PairSearchParts search, PairStepJudge judge) {
+    RacedStepRunner(PairSearchParts search, PairStepJudge judge) {
         this.actionTable = search.actionTable();
         this.loaded = search.loaded();
         this.kernel = search.kernel();

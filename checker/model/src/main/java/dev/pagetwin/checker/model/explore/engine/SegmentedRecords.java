@@ -10,7 +10,7 @@ import java.util.List;
  *
  * <p>Records have either one fixed length, or each starts with a word that gives the length of the rest.
  */
-final class Spool {
+final class SegmentedRecords {
     private static final int MIN_SEGMENT_WORDS = 16;
     private static final long[] NONE = {};
 
@@ -22,23 +22,23 @@ final class Spool {
 
     /** Consecutive records in one array. A segment of the frontier becomes a chunk, the unit of expansion. */
     static final class Segment {
-        private final long first;
+        private final long firstRecordIndex;
         private long[] words;
         private int used;
-        private int records;
+        private int recordCount;
 
         private Segment(long first, long[] words) {
-            this.first = first;
+            this.firstRecordIndex = first;
             this.words = words;
         }
 
         /** The index of the segment's first record in the whole list. */
-        long first() {
-            return first;
+        long firstRecordIndex() {
+            return firstRecordIndex;
         }
 
-        int records() {
-            return records;
+        int recordCount() {
+            return recordCount;
         }
 
         /** The backing array. Only the first {@link #used} words are valid. */
@@ -53,7 +53,7 @@ final class Spool {
     }
 
     /** @param recordWords the record length, or {@link Model#VARIABLE} for length-prefixed records */
-    Spool(int recordWords, int segmentWords) {
+    SegmentedRecords(int recordWords, int segmentWords) {
         this.recordWords = recordWords;
         this.segmentWords = segmentWords;
         this.last = new Segment(0, NONE);
@@ -72,12 +72,12 @@ final class Spool {
         }
         System.arraycopy(words, from, segment.words, segment.used, length);
         segment.used += length;
-        segment.records++;
+        segment.recordCount++;
         records++;
     }
 
     /** The offset of the record that follows the one at {@code at}. */
-    int after(long[] words, int at) {
+    int offsetOfNextRecord(long[] words, int at) {
         return recordWords == Model.VARIABLE ? at + (int) words[at] + 1 : at + recordWords;
     }
 

@@ -3,21 +3,21 @@ package dev.pagetwin.checker.model.explore.engine;
 import java.util.Arrays;
 
 /** Cumulative statistics of the finished search levels. */
-final class Totals {
+final class SearchTotals {
     // Indexed by action: the states in which it was enabled, its transitions, and the states first reached through it.
-    final long[] enabled;
-    final long[] taken;
-    final long[] fresh;
+    final long[] statesEnablingAction;
+    final long[] transitionsByAction;
+    final long[] newStatesByAction;
 
     final long[] counters;
     long transitions;
 
     private long[] levels = {};
 
-    Totals(int actions, int counters) {
-        this.enabled = new long[actions];
-        this.taken = new long[actions];
-        this.fresh = new long[actions];
+    SearchTotals(int actions, int counters) {
+        this.statesEnablingAction = new long[actions];
+        this.transitionsByAction = new long[actions];
+        this.newStatesByAction = new long[actions];
         this.counters = new long[counters];
     }
 
@@ -36,15 +36,15 @@ final class Totals {
         return levels.length - 1;
     }
 
-    long distinct() {
+    long distinctStates() {
         return Arrays.stream(levels).sum();
     }
 
     /** Adds one worker's statistics for a level. */
-    void add(Tally tally) {
+    void add(LevelCounts tally) {
         transitions += tally.transitions;
-        add(enabled, tally.enabled);
-        add(taken, tally.taken);
+        add(statesEnablingAction, tally.statesEnablingAction);
+        add(transitionsByAction, tally.transitionsByAction);
         add(counters, tally.counters);
     }
 

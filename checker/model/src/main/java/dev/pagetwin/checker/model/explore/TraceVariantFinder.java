@@ -14,12 +14,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * step, but one action has variants: with a race, or with a failing allocation. To find the variant, this sink has the
  * state before the step expanded again, and watches for the transition that leads to the recorded state.
  */
-final class StepFinder implements Sink {
+final class TraceVariantFinder implements Sink {
     private final MachineExpander expander;
     private final ShortestTrace.Step wanted;
     private @Nullable Op found;
 
-    private StepFinder(MachineExpander expander, ShortestTrace.Step wanted) {
+    private TraceVariantFinder(MachineExpander expander, ShortestTrace.Step wanted) {
         this.expander = expander;
         this.wanted = wanted;
     }
@@ -32,7 +32,7 @@ final class StepFinder implements Sink {
         List<Op> ops = new ArrayList<>();
         long[] state = trace.initial();
         for (ShortestTrace.Step step : trace.steps()) {
-            StepFinder finder = new StepFinder(expander, step);
+            TraceVariantFinder finder = new TraceVariantFinder(expander, step);
             expander.load(state, 0, state.length);
             expander.expand(finder);
             ops.add(Objects.requireNonNullElse(finder.found, expander.loaded.currentOp(step.action())));
@@ -42,7 +42,7 @@ final class StepFinder implements Sink {
     }
 
     @Override
-    public void next(int action, long hi, long lo, long[] words, int from, int length) {
+    public void successor(int action, long hi, long lo, long[] words, int from, int length) {
         if (found != null || action != wanted.action()) {
             return;
         }
@@ -53,19 +53,19 @@ final class StepFinder implements Sink {
     }
 
     @Override
-    public void broken(int action, String property) {
+    public void violatingTransition(int action, String property) {
         // A trace records a violating transition with an empty state.
-        next(action, /* hi= */ 0, /* lo= */ 0, new long[0], /* from= */ 0, /* length= */ 0);
+        successor(action, /* hi= */ 0, /* lo= */ 0, new long[0], /* from= */ 0, /* length= */ 0);
     }
 
     @Override
-    public void next(int action, long key) {}
+    public void successor(int action, long key) {}
 
     @Override
-    public void stays(int action) {}
+    public void selfLoop(int action) {}
 
     @Override
-    public void stalls(String property) {}
+    public void stateStalls(String property) {}
 
     @Override
     public void count(int counter) {}

@@ -11,15 +11,15 @@ import java.util.Locale;
  * <p>A violation of safety, by a state or by a transition, ends the search after its level. A <em>stall</em>, a state
  * that violates a progress property, does not end the search. A stall is reported only if no safety violation is found.
  */
-public final class SlicedSearch {
+public final class SearchCoordinator {
     private final Model model;
     private final ProgressListener observer;
-    private final Totals totals;
+    private final SearchTotals totals;
 
     /** The statistics of the level that is being added up. */
-    private final Tally tally;
+    private final LevelCounts tally;
 
-    private final Violations violations = new Violations();
+    private final FirstViolations violations = new FirstViolations();
     private final long startNanos = System.nanoTime();
 
     /** Whether the last level has found new states, and no violation. */
@@ -36,11 +36,11 @@ public final class SlicedSearch {
     private long stallPosition;
 
     /** Creates the coordinator for a new search. */
-    public SlicedSearch(Model model, ProgressListener observer) {
+    public SearchCoordinator(Model model, ProgressListener observer) {
         this.model = model;
         this.observer = observer;
-        this.totals = new Totals(model.actions().size(), model.counters().size());
-        this.tally = new Tally(model.actions().size(), model.counters().size());
+        this.totals = new SearchTotals(model.actions().size(), model.counters().size());
+        this.tally = new LevelCounts(model.actions().size(), model.counters().size());
     }
 
     /** The level that is expanded next. */
@@ -55,15 +55,15 @@ public final class SlicedSearch {
 
     /** Whether unexpanded states remain within the limit, and no violation was found. */
     public boolean hasMore() {
-        return hasFrontier && totals.distinct() <= model.maxStates();
+        return hasFrontier && totals.distinctStates() <= model.maxStates();
     }
 
     /** Aggregates the summaries of all slices. Call once for the initial states, then after each level. */
-    public void take(List<long[]> summaries) {
+    public void addLevel(List<long[]> summaries) {
         expandedLevel = totals.depth();
         int actions = model.actions().size();
         for (long[] summary : summaries) {
-            SliceReport.add(summary, Slice.HEAD + actions, tally, violations);
+            SliceReport.decodeAndAdd(summary, Slice.SUMMARY_HEADER_WORDS + actions, tally, violations);
         }
         if (stallLevel < 0 && violations.hasStalledState()) {
             stallLevel = expandedLevel;
@@ -92,23 +92,23 @@ public final class SlicedSearch {
         tally.clear();
         hasFrontier = states > 0 && !violations.hasBadStep();
         frontier = states;
-        report(bytes);
+        reportProgress(bytes);
     }
 
     private void addNewStatesByAction(List<long[]> summaries) {
         for (long[] summary : summaries) {
-            for (int action = 0; action < totals.fresh.length; action++) {
-                totals.fresh[action] += summary[Slice.HEAD + action];
+            for (int action = 0; action < totals.newStatesByAction.length; action++) {
+                totals.newStatesByAction[action] += summary[Slice.SUMMARY_HEADER_WORDS + action];
             }
         }
     }
 
     /** Tells the observer how far the search is. */
-    void report(long bytes) {
+    void reportProgress(long bytes) {
         if (observer == ProgressListener.NONE) {
             return;
         }
-        long distinct = totals.distinct();
+        long distinct = totals.distinctStates();
         double seconds = (System.nanoTime() - startNanos) / 1e9;
         observer.at(new SearchProgress(
                 totals.depth(),
@@ -116,31 +116,31 @@ public final class SlicedSearch {
                 distinct,
                 distinct / seconds,
                 bytes,
-                Forecast.remainingStates(totals.levels())));
+                RemainingStatesForecast.remainingStates(totals.levels())));
     }
 
     /** The search result. Call once {@link #hasMore} is false. */
-    public SearchResult outcome(Origins origins) {
+    public SearchResult outcome(ParentLookup origins) {
         if (violations.hasBadStateOrStep()) {
-            return violated(new Tracer(model, origins).violation(violations, expandedLevel));
+            return violated(new TraceRebuilder(model, origins).violation(violations, expandedLevel));
         }
         // If states remain, the search has stopped at its limit on the number of states.
         if (hasFrontier) {
             String reason = String.format(Locale.ROOT, "more than %,d states", model.maxStates());
-            return stallOr(incomplete(reason), origins);
+            return firstStallOrElse(incomplete(reason), origins);
         }
-        return stallOr(exhausted(), origins);
+        return firstStallOrElse(exhausted(), origins);
     }
 
     /**
      * If a finished level contains a stall, returns the first stall as a violation. Otherwise returns the given result.
      * A stall counts even if the search is incomplete.
      */
-    SearchResult stallOr(SearchResult otherwise, Origins origins) {
+    SearchResult firstStallOrElse(SearchResult otherwise, ParentLookup origins) {
         if (stallLevel < 0) {
             return otherwise;
         }
-        return violated(new Tracer(model, origins).stall(stallLevel, stallPosition));
+        return violated(new TraceRebuilder(model, origins).stall(stallLevel, stallPosition));
     }
 
     private SearchResult exhausted() {

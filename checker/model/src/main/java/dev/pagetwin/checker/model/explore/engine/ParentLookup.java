@@ -2,9 +2,9 @@ package dev.pagetwin.checker.model.explore.engine;
 
 /** Looks up the parent from which each state was first reached. */
 @FunctionalInterface
-public interface Origins {
+public interface ParentLookup {
     /** The parent link of the state at the given level and position. */
-    Origin of(int level, long position);
+    ParentLink parentOf(int level, long position);
 
     /**
      * A parent and a step.
@@ -12,5 +12,5 @@ public interface Origins {
      * @param parent the position in the level before
      * @param ordinal which of the parent's successors it is, from 0
      */
-    record Origin(long parent, int ordinal) {}
+    record ParentLink(long parent, int ordinal) {}
 }

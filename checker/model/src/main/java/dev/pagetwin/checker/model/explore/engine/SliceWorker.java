@@ -27,7 +27,7 @@ import java.util.NoSuchElementException;
  *
  * <p>Both phases depend only on their arguments, so Spark may repeat them. Neither thread-safe nor reentrant.
  */
-public final class SliceWork {
+public final class SliceWorker {
     private final Model model;
     private final int partitions;
 
@@ -43,20 +43,20 @@ public final class SliceWork {
     private final int payloadWords;
 
     /** The broken properties that the running expansion has found. */
-    private final Violations violations = new Violations();
+    private final FirstViolations violations = new FirstViolations();
 
     /** Computes the successors of a chunk, and keeps the statistics. */
-    private final Expansion expansion;
+    private final ChunkExpander expansion;
 
     /** The successors of the chunk that was expanded last. */
-    private final Successors successors;
+    private final SuccessorBatch successors;
 
     /**
      * @param partitions a power of two; affects which trace is reported if several are shortest
      * @param slices at most {@code partitions}; does not affect the result
      * @throws IllegalArgumentException if {@code slices} is not 1 to {@code partitions}
      */
-    public SliceWork(Model model, int partitions, int slices) {
+    public SliceWorker(Model model, int partitions, int slices) {
         if (slices < 1 || slices > partitions) {
             throw new IllegalArgumentException("found " + slices + " slices, expected 1 to " + partitions);
         }
@@ -66,23 +66,23 @@ public final class SliceWork {
         this.slices = slices;
         this.keyWords = model.keys().words();
         this.payloadWords = model.payloadWords();
-        this.expansion = new Expansion(model, partitionBits, violations);
-        this.successors = new Successors(keyWords, /* carriesPayload= */ payloadWords != 0);
+        this.expansion = new ChunkExpander(model, partitionBits, violations);
+        this.successors = new SuccessorBatch(keyWords, /* carriesPayload= */ payloadWords != 0);
     }
 
     /** The slice before the first level. */
-    public Slice empty(int slice) {
+    public Slice emptySlice(int slice) {
         int firstPartition = firstPartitionOf(slice);
         int partitionCount = firstPartitionOf(slice + 1) - firstPartition;
         return new Slice(slice, firstPartition, partitionCount, model.actions().size());
     }
 
     private int firstPartitionOf(int slice) {
-        return Slice.first(slice, slices, partitions);
+        return Slice.firstPartitionOf(slice, slices, partitions);
     }
 
     /** The messages that carry the model's initial states to their slices. */
-    public List<ShuffleMessage> initial() {
+    public List<ShuffleMessage> initialMessages() {
         expansion.initial(successors);
         Deque<ShuffleMessage> messages = new ArrayDeque<>();
         packMessages(messages);
@@ -90,8 +90,8 @@ public final class SliceWork {
     }
 
     /** Creates an empty cache of the keys that a slice has sent. It saves sending a state again at a later level. */
-    public SentKeys sent(int slice) {
-        int log2OfSizeLimit = SentKeys.mostBits(slices, keyWords, partitions);
+    public SentKeys newSentKeys(int slice) {
+        int log2OfSizeLimit = SentKeys.maxSlotBitsForHeap(slices, keyWords, partitions);
         return new SentKeys(slice, keyWords, partitions, log2OfSizeLimit);
     }
 
@@ -104,7 +104,7 @@ public final class SliceWork {
     public Iterator<ShuffleMessage> expand(Slice slice, int level, SentKeys sent) {
         violations.clear();
         expansion.tally().clear();
-        sent.begin(slice.number, level);
+        sent.beginLevel(slice.number, level);
         return new Outbox(slice, sent);
     }
 
@@ -147,14 +147,14 @@ public final class SliceWork {
             long position = slice.chunkPositions[nextChunk];
             expansion.expand(successors, position, slice.chunkSizes[nextChunk], slice.chunks[nextChunk]);
             nextChunk++;
-            sent.dropFrom(successors);
+            sent.removeAlreadySentFrom(successors);
             packMessages(ready);
         }
 
         /** Sends the statistics and violations of the expansion to this slice itself, as its last message. */
         private void queueReport() {
-            long ownAddress = ShuffleMessage.address(slice.number, ShuffleMessage.LAST);
-            ready.add(new ShuffleMessage(ownAddress, SliceReport.of(expansion.tally(), violations)));
+            long ownAddress = ShuffleMessage.address(slice.number, ShuffleMessage.REPORT_SEQUENCE_NUMBER);
+            ready.add(new ShuffleMessage(ownAddress, SliceReport.encode(expansion.tally(), violations)));
             reportQueued = true;
         }
 
@@ -172,12 +172,12 @@ public final class SliceWork {
     private void packMessages(Deque<ShuffleMessage> ready) {
         for (int slice = 0; slice < slices; slice++) {
             // The successors are sorted by partition, so all successors for one slice are adjacent.
-            int from = successors.start(firstPartitionOf(slice));
-            int end = successors.start(firstPartitionOf(slice + 1));
+            int from = successors.startOfPartition(firstPartitionOf(slice));
+            int end = successors.startOfPartition(firstPartitionOf(slice + 1));
             if (from < end) {
                 long[] words = SuccessorMessage.encode(successors, from, end, keyWords, payloadWords);
                 // The sequence number is the position of the first state of the expanded chunk.
-                long sequenceNumber = successors.first();
+                long sequenceNumber = successors.chunkPosition();
                 long address = ShuffleMessage.address(slice, sequenceNumber);
                 ready.add(new ShuffleMessage(address, words));
             }

@@ -3,14 +3,14 @@ package dev.pagetwin.checker.model.explore.engine;
 import java.util.Arrays;
 
 /**
- * The parent links of the states of one partition and level, from which {@link Tracer} rebuilds a trace. A link is the
+ * The parent links of the states of one partition and level, from which {@link TraceRebuilder} rebuilds a trace. A link is the
  * {@link StatePosition} of the state's parent in the previous level, and the state's <em>ordinal</em>: its index among
  * that parent's successors.
  *
  * <p>The links are stored in the order of their states, each as two varints: the distance from the previous link's
  * parent, and the ordinal. Parents arrive in ascending order, so a link takes about two bytes.
  */
-final class Links {
+final class ParentLinks {
     /** Room for two varints of 64 bits. */
     private static final int MAX_LINK_BYTES = 20;
 
@@ -23,17 +23,17 @@ final class Links {
     private int used;
     private long lastParent;
 
-    Links() {
+    ParentLinks() {
         this(new byte[64], 0);
     }
 
-    private Links(byte[] bytes, int used) {
+    private ParentLinks(byte[] bytes, int used) {
         this.bytes = bytes;
         this.used = used;
     }
 
-    static Links of(byte[] bytes) {
-        return new Links(bytes, bytes.length);
+    static ParentLinks fromBytes(byte[] bytes) {
+        return new ParentLinks(bytes, bytes.length);
     }
 
     void add(long parent, int ordinal) {

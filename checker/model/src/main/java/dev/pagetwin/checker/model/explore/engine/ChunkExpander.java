@@ -6,19 +6,19 @@ package dev.pagetwin.checker.model.explore.engine;
  *
  * <p>For each state, this class calls the model's {@link Expander}, and is itself the {@link Sink} that receives the
  * transitions. It counts them, records violations, and passes the successors to a {@link SuccessorCollector}.
- * {@link SliceWork} then sends each successor to the worker that owns it.
+ * {@link SliceWorker} then sends each successor to the worker that owns it.
  *
  * <p>An <em>action</em> is the number of an operation. An <em>ordinal</em> numbers the transitions of one state: 0, 1,
  * 2 and so on.
  */
-final class Expansion implements Sink {
+final class ChunkExpander implements Sink {
     private final Expander expander;
 
     /** Records the states and transitions that break a property. */
-    private final Violations violations;
+    private final FirstViolations violations;
 
     /** The statistics: counts of transitions and actions, and the model's own counters. */
-    private final Tally tally;
+    private final LevelCounts tally;
 
     private final SuccessorCollector collector;
 
@@ -43,23 +43,23 @@ final class Expansion implements Sink {
     /** A serial number of the state being expanded, by which {@link #countTransition} tells states apart. */
     private long stateSerial;
 
-    Expansion(Model model, int partitionBits, Violations violations) {
+    ChunkExpander(Model model, int partitionBits, FirstViolations violations) {
         this.expander = model.expander();
         this.violations = violations;
         this.payloadWords = model.payloadWords();
         this.collector = new SuccessorCollector(model, partitionBits);
-        this.tally = new Tally(model.actions().size(), model.counters().size());
+        this.tally = new LevelCounts(model.actions().size(), model.counters().size());
         this.lastCountedState = new long[model.actions().size()];
     }
 
-    Tally tally() {
+    LevelCounts tally() {
         return tally;
     }
 
     /** Puts the initial states into the batch. They arrive like successors, so the counts are cleared afterwards. */
-    void initial(Successors batch) {
+    void initial(SuccessorBatch batch) {
         beginChunk(batch, /* chunkPosition= */ 0);
-        expander.initial(this);
+        expander.emitInitialStates(this);
         collector.endChunk();
         tally.clear();
     }
@@ -71,7 +71,7 @@ final class Expansion implements Sink {
      * @param stateCount the number of states in the chunk
      * @param words the encoded states
      */
-    void expand(Successors batch, long position, int stateCount, long[] words) {
+    void expand(SuccessorBatch batch, long position, int stateCount, long[] words) {
         beginChunk(batch, position);
         int offset = 0;
         for (int i = 0; i < stateCount; i++) {
@@ -94,21 +94,21 @@ final class Expansion implements Sink {
     private boolean expandState(int indexInChunk, long[] words, int offset, int length) {
         expander.load(words, offset, length);
         if (expander.violation() != null) {
-            violations.badState(firstPosition + indexInChunk);
+            violations.recordBadState(firstPosition + indexInChunk);
             return false;
         }
         parentIndex = indexInChunk;
         nextOrdinal = 0;
         stateSerial++;
         expander.expand(this);
-        if (nextOrdinal > Successors.MAX_ORDINALS) {
-            throw new IllegalStateException("a state has more than " + Successors.MAX_ORDINALS + " successors");
+        if (nextOrdinal > SuccessorBatch.MAX_ORDINALS) {
+            throw new IllegalStateException("a state has more than " + SuccessorBatch.MAX_ORDINALS + " successors");
         }
         tally.transitions += nextOrdinal;
         return true;
     }
 
-    private void beginChunk(Successors batch, long chunkPosition) {
+    private void beginChunk(SuccessorBatch batch, long chunkPosition) {
         collector.beginChunk(batch, chunkPosition);
         firstPosition = chunkPosition;
         parentIndex = 0;
@@ -117,10 +117,10 @@ final class Expansion implements Sink {
 
     /** Collects a successor whose one-word key is the whole state. */
     @Override
-    public void next(int action, long key) {
+    public void successor(int action, long key) {
         int ordinal = nextOrdinal++;
         countTransition(action);
-        collector.add(Successors.origin(parentIndex, ordinal, action), key);
+        collector.add(SuccessorBatch.packOrigin(parentIndex, ordinal, action), key);
     }
 
     /**
@@ -130,14 +130,14 @@ final class Expansion implements Sink {
      * @throws IllegalArgumentException if the model's states have a fixed length, and {@code length} differs
      */
     @Override
-    public void next(int action, long hi, long lo, long[] words, int from, int length) {
+    public void successor(int action, long hi, long lo, long[] words, int from, int length) {
         boolean hasFixedLength = payloadWords >= 0;
         if (hasFixedLength && length != payloadWords) {
             throw new IllegalArgumentException("a state of " + length + " words instead of " + payloadWords);
         }
         int ordinal = nextOrdinal++;
         countTransition(action);
-        collector.add(Successors.origin(parentIndex, ordinal, action), hi, lo, words, from, length);
+        collector.add(SuccessorBatch.packOrigin(parentIndex, ordinal, action), hi, lo, words, from, length);
     }
 
     /**
@@ -145,31 +145,31 @@ final class Expansion implements Sink {
      * with the first of them.
      */
     private void countTransition(int action) {
-        tally.taken[action]++;
+        tally.transitionsByAction[action]++;
         if (lastCountedState[action] != stateSerial) {
             lastCountedState[action] = stateSerial;
-            tally.enabled[action]++;
+            tally.statesEnablingAction[action]++;
         }
     }
 
     /** Counts a transition that leads back to the state being expanded, and so has no new successor. */
     @Override
-    public void stays(int action) {
+    public void selfLoop(int action) {
         nextOrdinal++;
         countTransition(action);
     }
 
     /** Records a transition that violates a property. */
     @Override
-    public void broken(int action, String property) {
-        violations.badStep(firstPosition + parentIndex, nextOrdinal++);
+    public void violatingTransition(int action, String property) {
+        violations.recordBadStep(firstPosition + parentIndex, nextOrdinal++);
         countTransition(action);
     }
 
     /** Records that the state being expanded cannot make progress, as in a deadlock. */
     @Override
-    public void stalls(String reason) {
-        violations.stalledState(firstPosition + parentIndex);
+    public void stateStalls(String reason) {
+        violations.recordStalledState(firstPosition + parentIndex);
     }
 
     @Override

@@ -8,13 +8,13 @@ import java.util.stream.LongStream;
  * <p>The growth is the size of the last level divided by that of the one before. If the growth is falling, it is
  * assumed to keep falling by the same factor with each level, and the sizes of the future levels are summed.
  */
-final class Forecast {
+final class RemainingStatesForecast {
     private static final long UNKNOWN = -1;
     private static final int MAX_FUTURE_LEVELS = 10_000;
     /** Estimates above this multiple of the visited states are discarded as unreliable. */
     private static final int MAX_MULTIPLE_OF_VISITED = 20;
 
-    private Forecast() {}
+    private RemainingStatesForecast() {}
 
     /** The estimated number of remaining states if growth keeps slowing at its current rate; -1 if unknown. */
     static long remainingStates(long[] levels) {

@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * arguments, refuses a step that is not possible with a message for the file's author, and collects the
  * {@link LineResults}.
  */
-final class StepRun {
+final class StepFileExecution {
     private final String file;
 
     /** The Linux release that the file's preset names, or null. Only its operations may be used. */
@@ -29,7 +29,7 @@ final class StepRun {
     private final LiveRun run;
     private final LineResults results = new LineResults();
 
-    StepRun(String file, @Nullable LinuxRelease release, LiveRun run) {
+    StepFileExecution(String file, @Nullable LinuxRelease release, LiveRun run) {
         this.file = file;
         this.release = release;
         this.inRelease = release == null ? op -> true : release::takes;
@@ -46,7 +46,7 @@ final class StepRun {
     }
 
     void finish() {
-        Finish.in(run, inRelease);
+        FinishKeyword.finishCallsIn(run, inRelease);
     }
 
     /** @throws BadInput if the step is not possible, and its line does not expect that rejection */
@@ -67,7 +67,7 @@ final class StepRun {
         }
         Rejection reason = op.guard(run.machine());
         if (reason != null && !Objects.equals(new Result.Rejected(reason), step.expected())) {
-            String advice = StepRefusals.advice(op, run.machine());
+            String advice = RejectedStepAdvice.advice(op, run.machine());
             String problem =
                     OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text() + ")";
             if (advice == null) {

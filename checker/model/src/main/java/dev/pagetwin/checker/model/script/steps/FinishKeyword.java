@@ -10,17 +10,17 @@ import java.util.function.Predicate;
  * The keyword {@code finish} of a step file. It is not an operation itself, but takes all the steps that are needed to
  * complete the calls in progress.
  */
-public final class Finish {
+public final class FinishKeyword {
     public static final String WORD = "finish";
 
-    private Finish() {}
+    private FinishKeyword() {}
 
     /**
      * Completes every call and all work on folios in a run, and then a swapoff if one is under way.
      *
      * @param release tells which operations the modelled Linux release has
      */
-    public static void in(LiveRun run, Predicate<Op> release) {
+    public static void finishCallsIn(LiveRun run, Predicate<Op> release) {
         KernelGoals goals = new KernelGoals(run.machine().bounds(), release.and(run::allows));
         new Cleanup(run, goals).finishCalls();
         run.takeStepsOf(goals.finishSwapoff());

@@ -20,7 +20,7 @@ import dev.pagetwin.spec.op.catalog.Teardown;
  *
  * <p>The proof holds only if the search visits all states. A failed check is a violation in any case.
  */
-final class Descent {
+final class ProgressProof {
     private final ActionTable actionTable;
 
     /** The measure of the state that is being expanded. */
@@ -31,20 +31,20 @@ final class Descent {
 
     private boolean found;
 
-    Descent(ActionTable actionTable) {
+    ProgressProof(ActionTable actionTable) {
         this.actionTable = actionTable;
     }
 
     /** Starts on the transitions of a state, and counts which property it tests. */
-    void begin(Machine state, Sink sink) {
+    void beginState(Machine state, Sink sink) {
         remaining = RemainingWork.distanceToEndOfTeardown(state);
         idle = RemainingWork.stepsUntilIdle(state) == 0;
         found = false;
-        sink.count(CoverageCounters.liveness(idle ? Liveness.TEARDOWN_FREES_ALL : Liveness.CALLS_FINISH));
+        sink.count(CoverageCounters.indexOfProgressProperty(idle ? Liveness.TEARDOWN_FREES_ALL : Liveness.CALLS_FINISH));
     }
 
     /** Notes a transition whose successor the search will visit. */
-    void see(Machine before, int action, Machine after) {
+    void noteTransition(Machine before, int action, Machine after) {
         if (found) {
             return;
         }
@@ -54,8 +54,8 @@ final class Descent {
         }
     }
 
-    /** Whether a transition since {@link #begin} has lowered the measure. */
-    boolean isFound() {
+    /** Whether a transition since {@link #beginState} has lowered the measure. */
+    boolean isProven() {
         return found;
     }
 }

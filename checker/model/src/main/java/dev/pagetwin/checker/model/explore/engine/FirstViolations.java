@@ -12,7 +12,7 @@ package dev.pagetwin.checker.model.explore.engine;
  *   <li>A stalled state violates a progress property.
  * </ul>
  */
-final class Violations {
+final class FirstViolations {
     /** The position that stands for no violation. Every real position is lower. */
     static final long NONE = Long.MAX_VALUE;
 
@@ -24,11 +24,11 @@ final class Violations {
 
     private long stalledStatePosition = NONE;
 
-    void badState(long position) {
+    void recordBadState(long position) {
         badStatePosition = Math.min(badStatePosition, position);
     }
 
-    void badStep(long parentPosition, int ordinal) {
+    void recordBadStep(long parentPosition, int ordinal) {
         boolean isEarlierInSameState = parentPosition == badStepParentPosition && ordinal < badStepOrdinal;
         if (parentPosition < badStepParentPosition || isEarlierInSameState) {
             badStepParentPosition = parentPosition;
@@ -36,7 +36,7 @@ final class Violations {
         }
     }
 
-    void stalledState(long position) {
+    void recordStalledState(long position) {
         stalledStatePosition = Math.min(stalledStatePosition, position);
     }
 

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.model.explore.engine.keys;
 
 /** Hashes state keys. The upper bits select the partition, the lower 32 the slot in its table. */
-public final class Hash {
+public final class KeyHash {
     // Two odd multipliers with well-mixed bits. The first is 2^64 divided by the golden ratio.
     private static final long FIRST_MULTIPLIER = 0x9E3779B97F4A7C15L;
     private static final long SECOND_MULTIPLIER = 0xD6E8FEB86659FD93L;
 
-    private Hash() {}
+    private KeyHash() {}
 
     public static long of(long key) {
         long h = key * FIRST_MULTIPLIER;
@@ -19,12 +19,12 @@ public final class Hash {
     }
 
     /** The hash of the key of {@code keyWords} words at this offset. */
-    public static long at(long[] keys, int offset, int keyWords) {
+    public static long ofKeyAt(long[] keys, int offset, int keyWords) {
         return keyWords == 1 ? of(keys[offset]) : of(keys[offset], keys[offset + 1]);
     }
 
     /** The partition of a hash. Shifts twice, because a shift by 64 is a no-op in Java. */
-    public static int partition(long hash, int partitionBits) {
+    public static int partitionOf(long hash, int partitionBits) {
         return (int) ((hash >>> 1) >>> (63 - partitionBits));
     }
 }

@@ -43,14 +43,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * between the two runs. If the saved states differ, the design stores ids of the renumbered kind. The search must then
  * keep apart any states that differ in those ids.
  */
-final class DeclaredSymmetry {
+final class DeclaredSymmetryCheck {
     private static final int RUNS = 8;
 
     /** How a message names each of the {@link IdKinds}. */
     private static final List<String> KIND_NAMES = List.of("processes", "frames", "slots");
 
     /** The settings of the search. */
-    private final Question question;
+    private final ExplorationSettings question;
 
     private final Bounds bounds;
     private final Design design;
@@ -58,7 +58,7 @@ final class DeclaredSymmetry {
     /** The seed is fixed, so that the test gives the same result each time. */
     private final Random random = new Random(1);
 
-    private DeclaredSymmetry(Question question, Design design) {
+    private DeclaredSymmetryCheck(ExplorationSettings question, Design design) {
         this.question = question;
         this.bounds = question.preset().bounds();
         this.design = design;
@@ -69,8 +69,8 @@ final class DeclaredSymmetry {
      *
      * @throws BadInput if a step of a renumbered run gives another result
      */
-    static BitSet storedIds(Question question, Design design, ActionTable actionTable) {
-        DeclaredSymmetry test = new DeclaredSymmetry(question, design);
+    static BitSet testAndFindStoredIds(ExplorationSettings question, Design design, ActionTable actionTable) {
+        DeclaredSymmetryCheck test = new DeclaredSymmetryCheck(question, design);
         SymmetryTestSteps steps = new SymmetryTestSteps(test.bounds, actionTable, test.random);
         BitSet stored = new BitSet();
         for (int run = 0; run < RUNS; run++) {
