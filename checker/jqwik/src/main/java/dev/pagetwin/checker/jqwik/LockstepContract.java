@@ -172,9 +172,9 @@ public abstract class LockstepContract {
             statistics.requirements().requireKnownBugsReproduced();
         }
         // A PASS lists the parts of the schedule that this number of runs has not reached.
-        schedule.leftOut(count).forEach(statistics::addUntested);
-        statistics.addDetailLine("real sizes: " + schedule.describeStressRuns(count));
-        statistics.addDetailLine("exhaustive: " + schedule.describeExhausted(count));
+        schedule.progressAfter(count).describeOmissions().forEach(statistics::addUntested);
+        statistics.addDetailLine("real sizes: " + schedule.progressAfter(count).describeStressRuns());
+        statistics.addDetailLine("exhaustive: " + schedule.progressAfter(count).describeExhaustiveRuns());
     }
 
     /** The first {@code count} runs of the schedule. Each run gets its own seed, derived from the given seed. */

@@ -238,8 +238,8 @@ class RunScheduleTest {
     void aPassSaysWhetherTheExhaustiveRunsWereCompleted() throws Exception {
         RunSchedule schedule = new RunSchedule(
                 design("Frugal"), Compare.REFINEMENT, Presets.forRandomTests(), SeededBugRun.committed());
-        assertThat(schedule.describeExhausted(TRIES)).startsWith("each failing allocation");
-        assertThat(schedule.describeExhausted(TRIES / 2)).startsWith("only ");
+        assertThat(schedule.progressAfter(TRIES).describeExhaustiveRuns()).startsWith("each failing allocation");
+        assertThat(schedule.progressAfter(TRIES / 2).describeExhaustiveRuns()).startsWith("only ");
     }
 
     @Test
@@ -288,9 +288,9 @@ class RunScheduleTest {
     void aShortSearchSaysWhatItLeftOut() {
         RunSchedule schedule =
                 new RunSchedule(StoreDesign.SLAB, Compare.STATE, Presets.forRandomTests(), SeededBugRun.committed());
-        assertThat(schedule.describeReplays(100)).startsWith("100 of ");
-        assertThat(schedule.describeStressRuns(100)).startsWith("only 0 of ");
-        assertThat(schedule.describeStressRuns(TRIES))
+        assertThat(schedule.progressAfter(100).describeReplays()).startsWith("100 of ");
+        assertThat(schedule.progressAfter(100).describeStressRuns()).startsWith("only 0 of ");
+        assertThat(schedule.progressAfter(TRIES).describeStressRuns())
                 .contains("98,304 swap slots", "4,096 granules", "128 contiguous PTEs", "68 tag blocks");
     }
 }

@@ -207,9 +207,9 @@ public final class RandomCheck {
                 context.seed(),
                 budgeted.describeBudget(),
                 userDesign == null ? files : withBugRuns(files, schedule, search),
-                schedule.describeStressRuns(search.runs()),
+                schedule.progressAfter(search.runs()).describeStressRuns(),
                 // The small cases that the search has tested exhaustively.
-                schedule.describeExhausted(search.runs()),
+                schedule.progressAfter(search.runs()).describeExhaustiveRuns(),
                 suite == null ? null : suite.summary(),
                 core,
                 summary.notes(budgeted.extraSteps(), search.coverage(), /* failed= */ failure != null),
@@ -221,7 +221,7 @@ public final class RandomCheck {
                 untested);
         List<String> summaryLines = settings.verbose()
                 ? summary.verboseLines(report)
-                : summary.briefLines(report, schedule.leftOut(search.runs()), linesOfCaller);
+                : summary.briefLines(report, schedule.progressAfter(search.runs()).describeOmissions(), linesOfCaller);
         return result(report, summaryLines, budgeted.throughput());
     }
 

@@ -95,11 +95,11 @@ public final class ActivityRun {
         // Some runs start without tags, so that mprotect enables them for single pages. That matters most in a large
         // folio.
         boolean startsUntagged = random.oneIn(bounds.order() > 0 ? 2 : 8);
-        run.take(activities.mmap(first, /* mte= */ !startsUntagged));
+        run.take(activities.ofProcess().mmap(first, /* mte= */ !startsUntagged));
         for (Va va : bounds.vaIds().subList(0, bounds.vas() / 2)) {
             if (random.nextBoolean()) {
-                run.takeStepsOf(activities.write(first, va));
-                run.takeStepsOf(activities.enableTags(first, va));
+                run.takeStepsOf(activities.ofProcess().write(first, va));
+                run.takeStepsOf(activities.ofProcess().enableTags(first, va));
             }
         }
         for (int i = 0; i < ACTIVITIES && !run.isOver(); i++) {

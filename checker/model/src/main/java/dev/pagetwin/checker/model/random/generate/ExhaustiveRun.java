@@ -11,7 +11,7 @@ public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves {
     /** The runs for a design. There are none if it needs contpte. */
     static List<ExhaustiveRun> all(Design design) {
         List<ExhaustiveRun> runs = new ArrayList<>(FailingSaves.all(design));
-        runs.addAll(InterruptedRun.all(design));
+        runs.addAll(new InterruptedRunSelector(design).select());
         return runs;
     }
 

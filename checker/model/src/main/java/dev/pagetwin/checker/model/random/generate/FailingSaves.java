@@ -114,8 +114,8 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         Cleanup cleanup = Cleanup.of(run);
         // To save time, the states are compared after every step only during the swap-out.
         run.compareEvery(Integer.MAX_VALUE);
-        run.takeIfEnabled(activities.mmap(MM, /* mte= */ false));
-        run.takeStepsOf(activities.write(MM, START));
+        run.takeIfEnabled(activities.ofProcess().mmap(MM, /* mte= */ false));
+        run.takeStepsOf(activities.ofProcess().write(MM, START));
         storeTags(run, activities, taggedPageMask);
         if (savedBefore) {
             run.takeStepsOf(activities.begin(new Activity(Kind.WRITE_BACK, MM), run.machine()));
@@ -132,8 +132,8 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         for (int page = 0; page < pages(); page++) {
             boolean isTagged = (taggedPageMask & (1 << page)) != 0;
             if (isTagged) {
-                run.takeStepsOf(activities.enableTags(MM, START.plus(page)));
-                run.takeStepsOf(activities.write(MM, START.plus(page)));
+                run.takeStepsOf(activities.ofProcess().enableTags(MM, START.plus(page)));
+                run.takeStepsOf(activities.ofProcess().write(MM, START.plus(page)));
             }
         }
     }

@@ -3,8 +3,6 @@ package dev.pagetwin.checker.model.random.generate;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Outcome;
-import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -30,8 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>The current goal. Independent steps seldom carry a page through swap and back, so a run now and then picks one
  *       of the {@link RandomGoals}, such as "swap this folio out", and takes its steps for a while. It may leave the
  *       goal half done.
- *   <li>A draw by {@link Weights} among the <em>enabled</em> steps. A step is enabled if the specification accepts it
- *       in this state.
+ *   <li>A {@link WeightedStepDraw} among the <em>enabled</em> steps. A step is enabled if the specification accepts
+ *       it in this state.
  *   <li>Rarely, a <em>near miss</em>: a step that the specification rejects, to test that the implementation rejects it
  *       too.
  * </ol>
@@ -45,19 +43,6 @@ public final class Generator {
 
     private static final int MIN_RUN_LENGTH = 15;
     private static final int MAX_RUN_LENGTH = 120;
-
-    /**
-     * A drawn step that changes nothing is taken with a chance of one in this number. Loads are always enabled, and
-     * would fill half of a run.
-     */
-    private static final int UNCHANGED_ONE_IN = 6;
-
-    /**
-     * A race window is the time between two steps of a call or of kernel work, in which another task can interfere. A
-     * drawn step that ends a race window is taken with a chance of one in this number. A race needs up to six steps of
-     * the other task, and the window would otherwise seldom stay open for that long.
-     */
-    private static final int CLOSES_ONE_IN = 8;
 
     /** A goal is followed for a random number of steps, up to this many for each page of the largest folio. */
     private static final int MAX_GOAL_STEPS_PER_PAGE = 12;
@@ -152,18 +137,12 @@ public final class Generator {
     /** The source of steps of one run, with the configuration that the run has drawn. Not thread-safe. */
     public final class RandomRun {
         private final RandomNumbers random;
-        private final Predicate<Op> allowed;
         private final RandomGoals goals;
+        private final WeightedStepDraw weightedDraw;
         private final int length;
-
-        /** One in so many draws by weight may choose a step with an injected failure, such as a failed allocation. */
-        private final int failsOneIn;
 
         /** While there is no current goal, one in so many steps picks a new one. */
         private final int goalOneIn;
-
-        /** The weight in this run of each of the generator's tables; 0 if its kind of operation is off. */
-        private final int[] weights = new int[tables.size()];
 
         private Goal goal = Goal.REACHED;
 
@@ -172,36 +151,16 @@ public final class Generator {
 
         private RandomRun(RandomNumbers random, Predicate<Op> allowed) {
             this.random = random;
-            this.allowed = allowed;
             // A goal may take only steps that this generator could also draw.
             this.goals = new RandomGoals(preset, allowed.and(Generator.this::contains), random);
             // Two nested draws make short runs more likely than long ones.
             this.length = MIN_RUN_LENGTH + random.nextInt(1 + random.nextInt(MAX_RUN_LENGTH - MIN_RUN_LENGTH));
-            this.failsOneIn = random.oneIn(4) ? 2 : 8;
+            int failsOneIn = random.oneIn(4) ? 2 : 8;
             boolean favoursRaces = random.oneIn(3);
             // A run that favours races picks few goals, and so leaves more steps to the weights.
             this.goalOneIn = favoursRaces ? 12 : random.pick(List.of(2, 4, 8));
-            // A third of the runs switch off some single operations.
-            boolean dropsKinds = random.oneIn(3);
-            // A path is a group of operations, such as all steps of migration. If the preset enables every optional
-            // path, then the run switches off each of these paths with a chance of one half.
-            Set<String> optionalPaths = Preset.MORE;
-            boolean dropsPaths = preset.paths().equals(optionalPaths);
-            // The coin is tossed once for each path, and this map remembers the result.
-            Map<String, Boolean> droppedPaths = new HashMap<>();
-            for (int i = 0; i < weights.length; i++) {
-                OpKind kind = tables.get(i).kind();
-                if (dropsKinds && random.oneIn(8)) {
-                    // The weight stays 0, which switches the operation off.
-                    continue;
-                }
-                boolean mayDropPath = dropsPaths && optionalPaths.contains(kind.path());
-                boolean isPathDropped =
-                        mayDropPath && droppedPaths.computeIfAbsent(kind.path(), path -> random.nextBoolean());
-                if (!isPathDropped) {
-                    weights[i] = favoursRaces ? Weights.withRaces(kind) : Weights.of(kind);
-                }
-            }
+            int[] weights = WeightedStepDraw.drawWeights(preset, tables, favoursRaces, random);
+            this.weightedDraw = new WeightedStepDraw(tables, weights, failsOneIn, allowed, goals, random);
         }
 
         /** How many steps a run from boot should have. */
@@ -232,7 +191,7 @@ public final class Generator {
 
         /**
          * Draws the next step: from the current goal, or else perhaps from a new goal, or else by weight. If no enabled
-         * step is found, returns an arbitrary step of the preset. That step need not pass {@link #allowed}.
+         * step is found, returns an arbitrary step of the preset. That step need not be an allowed one.
          */
         public Op next(Machine m) {
             boolean followsGoal = goalStepsLeft > 0;
@@ -246,71 +205,9 @@ public final class Generator {
             }
             if (op == null) {
                 goalStepsLeft = 0;
-                op = drawByWeight(m);
+                op = weightedDraw.draw(m, isAnyProcessInCall(m));
             }
             return op == null ? arbitraryStep() : op;
-        }
-
-        /**
-         * Draws operations by their weights, each at most once, until an operation has an enabled step that is worth
-         * taking. Returns null if no step is enabled.
-         */
-        private @Nullable Op drawByWeight(Machine m) {
-            boolean inCall = isAnyProcessInCall(m);
-            int[] remainingWeights = new int[weights.length];
-            int total = 0;
-            for (int i = 0; i < remainingWeights.length; i++) {
-                // A step that continues a call is always rejected while no process is in a call.
-                boolean canBeEnabled = inCall || !tables.get(i).continuesCall();
-                remainingWeights[i] = canBeEnabled ? weights[i] : 0;
-                total += remainingWeights[i];
-            }
-            boolean mayFail = random.oneIn(failsOneIn);
-            Op firstEnabled = null;
-            while (total > 0) {
-                int kind = indexOfTicket(remainingWeights, random.nextInt(total));
-                // This is a random enabled step of the operation, or null if none was found.
-                Op op = tables.get(kind).enabled(m, allowed, mayFail, random);
-                if (op != null && isWorthTaking(op, m)) {
-                    return op;
-                }
-                if (firstEnabled == null) {
-                    firstEnabled = op;
-                }
-                total -= remainingWeights[kind];
-                remainingWeights[kind] = 0;
-            }
-            // No step was worth taking. Finish some work in progress, or else take the first enabled step after all.
-            Op finishing = goals.finishAllWork().next(m);
-            return finishing == null ? firstEnabled : finishing;
-        }
-
-        /**
-         * Treats each weight as that many consecutive lottery tickets, and returns the index that holds the given
-         * ticket.
-         */
-        private static int indexOfTicket(int[] ticketCounts, int ticket) {
-            int index = 0;
-            int rest = ticket;
-            while (rest >= ticketCounts[index]) {
-                rest -= ticketCounts[index];
-                index++;
-            }
-            return index;
-        }
-
-        /**
-         * Decides whether to take an enabled step. A step that closes a race window, or that changes nothing, is taken
-         * only now and then.
-         */
-        private boolean isWorthTaking(Op op, Machine m) {
-            if (Weights.closesRaceWindow(op, m)) {
-                return random.oneIn(CLOSES_ONE_IN);
-            }
-            Outcome outcome = op.step(m);
-            boolean hasEffect = outcome.result() instanceof Result.Failed
-                    || !outcome.machine().equals(m);
-            return hasEffect || random.oneIn(UNCHANGED_ONE_IN);
         }
 
         /** Like {@link #next}, but now and then a step that is rejected, and must change nothing. */

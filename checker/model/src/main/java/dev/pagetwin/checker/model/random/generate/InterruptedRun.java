@@ -3,28 +3,21 @@ package dev.pagetwin.checker.model.random.generate;
 import static dev.pagetwin.checker.model.random.generate.Activities.MOST_STEPS;
 import static dev.pagetwin.checker.model.random.generate.Activities.follow;
 
-import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.generate.Activities.Activity;
 import dev.pagetwin.checker.model.random.generate.Activities.Kind;
-import dev.pagetwin.checker.model.random.generate.Situation.Start;
-import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.random.generate.RaceStartStates.Start;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.checker.model.twin.steps.Goal;
-import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Profile.Device;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.state.MmId;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Predicate;
 
 /**
  * A run that tries every way to interrupt one activity on one folio, like a model checker that allows a single
@@ -45,8 +38,7 @@ import java.util.function.Predicate;
  * <p>The cases are planned with {@link Activities#follow}, which runs an activity on the specification alone, up to a
  * limit on its steps. It adds the steps to a list, and returns the state after them.
  *
- * <p>The <em>design</em> is the implementation under test. It may consist only of hooks, or may also change <em>core
- * mm</em>, the generic memory management code.
+ * <p>{@link InterruptedRunSelector} decides which runs a <em>design</em> (an implementation under test) gets.
  *
  * @param preset the machine, with all operations allowed
  * @param situation the kind of folio and machine. The machine may have a second folio, the <em>neighbour</em>
@@ -55,17 +47,11 @@ import java.util.function.Predicate;
  */
 record InterruptedRun(Preset preset, Situation situation, Start start, Activity victim, boolean inPairs)
         implements ExhaustiveRun {
-    private static final MmId FIRST_MM = MmId.of(0);
+    static final MmId FIRST_MM = MmId.of(0);
 
     // The values for LiveRun.compareEvery: compare the states after each step, or leave those comparisons out.
     private static final int EACH_STEP = 1;
     private static final int NEVER = Integer.MAX_VALUE;
-
-    /**
-     * A start state is built by writing to the folio, and then applying up to this many activities: its
-     * <em>history</em>.
-     */
-    private static final int MAX_HISTORY_LENGTH = 3;
 
     /**
      * The kinds of activity that may be the second of two interruptions. These kinds can reuse what the first
@@ -82,100 +68,9 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
      */
     private record Case(List<Op> steps, int window) {}
 
-    /**
-     * Chooses the runs for a design. All combinations of situation, start state and victim would be too many, so there
-     * are two groups:
-     *
-     * <ol>
-     *   <li>Swap faults on a private page, with and without tags, with each kind of neighbour, and on each kind of swap
-     *       device.
-     *   <li>Enough further runs that each pair of values occurs in some run (pairwise testing). The values are the
-     *       components of the {@link Situation}, the folio's history, and the victim.
-     * </ol>
-     */
-    static List<InterruptedRun> all(Design design) {
-        // skipReason() is null if the design supports the machine.
-        Predicate<Bounds> applies = bounds -> design.skipReason(bounds) == null;
-        List<InterruptedRun> swapFaults = Situation.ofPrivatePages(applies).stream()
-                .filter(situation -> takesPartInSwap(design, situation))
-                .flatMap(situation -> runsIn(situation, design, /* historyLength= */ 1).stream())
-                .filter(InterruptedRun::suspendsSwapFault)
-                .toList();
-        // The second group need not repeat the pairs of values that the first group covers.
-        Set<List<Object>> covered = new HashSet<>();
-        swapFaults.forEach(run -> covered.addAll(run.pairsFor(design)));
-
-        List<InterruptedRun> candidates = new ArrayList<>();
-        for (Situation situation : Situation.covering(applies)) {
-            int historyLength = takesPartInSwap(design, situation) ? MAX_HISTORY_LENGTH : 1;
-            candidates.addAll(runsIn(situation, design, historyLength));
-        }
-        List<InterruptedRun> runs = new ArrayList<>(swapFaults);
-        // Pairs.choose() picks a few candidates that together cover all pairs of all candidates.
-        runs.addAll(Pairs.choose(candidates, run -> run.pairsNotIn(covered, design)));
-        return runs;
-    }
-
-    /**
-     * Whether the design has its own code for swap. Some designs only manage dynamic tag storage, so the folio's
-     * history in swap makes no difference to them. These designs do not support a machine without regions of dynamic
-     * tag storage, and that is how this method recognises them.
-     */
-    private static boolean takesPartInSwap(Design design, Situation situation) {
-        return design.skipReason(situation.bounds().withRegions(List.of())) == null;
-    }
-
-    /** The pairs of values that this run tests and that are not yet covered. */
-    private List<List<Object>> pairsNotIn(Set<List<Object>> covered, Design design) {
-        return pairsFor(design).stream().filter(pair -> !covered.contains(pair)).toList();
-    }
-
     /** Whether the victim is a fault on a page that was just swapped out. */
     boolean suspendsSwapFault() {
         return start.history().equals(List.of(Kind.SWAP_OUT)) && FAULTS.contains(victim.kind());
-    }
-
-    /** All runs in a situation: one for each start state and each distinct victim that has more than one step. */
-    private static List<InterruptedRun> runsIn(Situation situation, Design design, int historyLength) {
-        String name = "races-" + Output.lowerCaseName(situation.memory()).replace('_', '-');
-        // Preset.MORE lists all optional groups of operations, and the empty set disables none of them.
-        Preset withAllOperations = new Preset(name, "short interruptions", situation.bounds(), Preset.MORE, Set.of());
-        // Apply the design's own settings for when tags are saved and zeroed.
-        Preset preset = DesignPresets.withProfileOfDesign(withAllOperations, design);
-        Activities activities = new Activities(preset.bounds());
-        List<InterruptedRun> runs = new ArrayList<>();
-        for (Start start : situation.starts(preset.bounds(), activities, historyLength)) {
-            Set<List<Op>> seenVictimSteps = new HashSet<>();
-            for (Activity victim : activities.in(start.state())) {
-                // Page 0 belongs to the folio under test.
-                boolean isOnNeighbour = victim.page() != 0;
-                if (isOnNeighbour || duplicatesFirstProcess(victim, start.state())) {
-                    continue;
-                }
-                List<Op> uninterruptedSteps = new ArrayList<>();
-                follow(activities.begin(victim, start.state()), start.state(), MOST_STEPS, uninterruptedSteps);
-                boolean hasRaceWindow = uninterruptedSteps.size() > 1;
-                // Two victims with the same steps would give the same run, so only the first is added.
-                if (hasRaceWindow && seenVictimSteps.add(uninterruptedSteps)) {
-                    runs.add(new InterruptedRun(
-                            preset, situation, start, victim, getsTwoInterruptions(situation, victim, design)));
-                }
-            }
-        }
-        return runs;
-    }
-
-    /**
-     * Whether a victim also gets two interruptions in a row. That triples the number of cases, so it is done only for
-     * the simplest situation, and only for a design whose steps are fast.
-     */
-    private static boolean getsTwoInterruptions(Situation situation, Activity victim, Design design) {
-        // A design written in C has a higher step cost.
-        boolean hasFastSteps = design.stepCost() == 1;
-        // An asynchronous device adds race windows only to a swap-out. For any other victim, it would repeat the cases
-        // of the synchronous device.
-        boolean addsNewCases = situation.device() == Device.SYNC || victim.kind() == Kind.SWAP_OUT;
-        return situation.isPlain() && hasFastSteps && addsNewCases;
     }
 
     /**
@@ -188,27 +83,6 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
             pairs.add(List.of(start.history(), victim, situation.device(), "two interruptions"));
         }
         return pairs;
-    }
-
-    /**
-     * The pairs to cover for this design. If the design changes core mm, each combination of history and victim must
-     * also be tested with each value of the situation that selects a code path in core mm.
-     */
-    private List<List<Object>> pairsFor(Design design) {
-        List<List<Object>> pairs = pairs();
-        if (!design.hasOnlyHooks()) {
-            List<Object> valuesThatSelectCode = situation.paths();
-            valuesThatSelectCode.forEach(value -> pairs.add(List.of(start.history(), victim, value)));
-        }
-        return pairs;
-    }
-
-    /**
-     * Whether the victim belongs to a second process with the same PTEs as the first, and so would test nothing new.
-     */
-    private static boolean duplicatesFirstProcess(Activity victim, Machine start) {
-        return !victim.mm().equals(FIRST_MM)
-                && start.mm(victim.mm()).ptes().equals(start.mm(FIRST_MM).ptes());
     }
 
     /** Computes the cases on the specification alone. Interruptions that take the same steps make one case. */

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.model.random.generate;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
@@ -12,41 +11,15 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Pairwise testing: chooses few test cases such that any two values of two different dimensions occur together in at
- * least one. Three dimensions of two values each have 8 combinations, but the four rows 000, 011, 101 and 110 contain
- * every pair.
- *
- * <p>Both methods are greedy: they keep adding the case that covers the most pairs that are not covered yet.
+ * Pairwise testing for a given list of test cases: chooses a few of them, such that any two parameter values that occur
+ * together in some case also do so in a chosen case. The method is greedy: it keeps adding the case that covers the
+ * most pairs that are not covered yet. If every combination of values is possible, {@link PairwiseTable} is simpler.
  */
 final class Pairs {
-    /** Each row is the best of this many random rows. Trying more would gain little. */
-    private static final int CANDIDATES = 200;
-
-    /** The number of values of each dimension. */
-    private final int[] sizes;
-
-    private final int largestSize;
-
-    /** The pairs that no row covers yet, numbered by {@link #pairNumber}. */
-    private final BitSet uncovered = new BitSet();
-
-    private Pairs(int[] sizes) {
-        this.sizes = sizes;
-        this.largestSize = Arrays.stream(sizes).max().orElse(1);
-    }
+    private Pairs() {}
 
     /**
-     * Generates rows that cover all pairs. A row holds the index of one value for each dimension.
-     *
-     * @param sizes the number of values of each dimension
-     */
-    static List<int[]> covering(RandomNumbers random, int... sizes) {
-        return new Pairs(sizes).build(random);
-    }
-
-    /**
-     * Chooses a subset of the given cases that covers every pair which any of them has. For use where not all
-     * combinations are possible.
+     * Chooses a subset of the given cases that covers every pair which any of them has.
      *
      * @param pairsOf the pairs that a case tests, each as a value with {@code equals}
      */
@@ -70,51 +43,5 @@ final class Pairs {
             chosen.add(cases.get(best));
         }
         return chosen;
-    }
-
-    private List<int[]> build(RandomNumbers random) {
-        for (int first = 0; first < sizes.length; first++) {
-            for (int second = 0; second < first; second++) {
-                for (int values = 0; values < sizes[first] * sizes[second]; values++) {
-                    int firstValue = values % sizes[first];
-                    int secondValue = values / sizes[first];
-                    uncovered.set(pairNumber(first, firstValue, second, secondValue));
-                }
-            }
-        }
-        List<int[]> rows = new ArrayList<>();
-        while (!uncovered.isEmpty()) {
-            int[] best = {};
-            BitSet gained = new BitSet();
-            // Keep drawing past the limit until a row covers something new.
-            for (int i = 0; i < CANDIDATES || gained.isEmpty(); i++) {
-                int[] row = Arrays.stream(sizes).map(random::nextInt).toArray();
-                BitSet newlyCovered = uncoveredIn(row);
-                if (newlyCovered.cardinality() > gained.cardinality()) {
-                    best = row;
-                    gained = newlyCovered;
-                }
-            }
-            rows.add(best);
-            uncovered.andNot(gained);
-        }
-        return rows;
-    }
-
-    private BitSet uncoveredIn(int[] row) {
-        BitSet pairs = new BitSet();
-        for (int first = 0; first < row.length; first++) {
-            for (int second = 0; second < first; second++) {
-                pairs.set(pairNumber(first, row[first], second, row[second]));
-            }
-        }
-        pairs.and(uncovered);
-        return pairs;
-    }
-
-    /** A unique number for a pair, which is two dimensions with a value of each. */
-    private int pairNumber(int first, int firstValue, int second, int secondValue) {
-        // The four numbers are the digits of a mixed-radix number.
-        return ((first * largestSize + firstValue) * sizes.length + second) * largestSize + secondValue;
     }
 }

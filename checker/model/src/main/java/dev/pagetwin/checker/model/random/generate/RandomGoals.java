@@ -8,16 +8,11 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Prot;
-import dev.pagetwin.spec.id.TagSpan;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.SavesTags;
 import dev.pagetwin.spec.op.access.Age;
 import dev.pagetwin.spec.op.access.Fault;
-import dev.pagetwin.spec.op.access.Stg;
 import dev.pagetwin.spec.op.access.Store;
-import dev.pagetwin.spec.op.access.TagHeap;
-import dev.pagetwin.spec.op.access.TagRange;
-import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.fork.Fork;
 import dev.pagetwin.spec.op.large.Batch;
 import dev.pagetwin.spec.op.large.Large;
@@ -43,70 +38,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * "swap this folio out", that yields its next step for each state. {@link KernelGoals} knows how the kernel carries
  * such actions out. This class adds what user programs do, and makes the kernel's choices at random.
  *
- * <p>The code relies on these inherited helpers:
+ * <p>The goal {@code a.then(b)} follows two goals in turn. {@link Goal#REACHED} is the goal without steps, and so means
+ * "do nothing".
  *
- * <ul>
- *   <li>{@code firstPossible(m, a, b)} returns the first of the steps {@code a} and {@code b} that the state allows, or
- *       null.
- *   <li>{@code step(a, b)} is the goal that takes that first allowed step, and then ends.
- *   <li>{@code a.then(b)} is the goal that follows goal {@code a} and then goal {@code b}.
- *   <li>{@code finish()} is the goal of finishing all calls and other work in progress.
- *   <li>{@code access(mm, va, write)} is the goal that takes the page faults of an access.
- *   <li>{@code withFreeFrames(m, order, make)} finds free frames, and returns the step that {@code make} builds for
- *       them, or null.
- * </ul>
- *
- * <p>{@link Goal#REACHED} is the goal without steps, and so means "do nothing". A parameter named {@code m} is a state
- * of the specification. A <em>granule</em> is the part of a page that has one tag, and {@code Stg} stores the tag of
- * one granule. A <em>save</em> is a step that copies a folio's tags aside for swap. The <em>design</em> is the
- * implementation under test.
+ * <p>A parameter named {@code m} is a state of the specification. A <em>save</em> is a step that copies a folio's tags
+ * aside for swap. The <em>design</em> is the implementation under test.
  */
 final class RandomGoals extends KernelGoals {
-    /** The largest number of tagged granules in a striped page: see {@link #stripes}. */
-    private static final int MOST_STRIPES = 16;
-
-    /** The number of adjacent granules that {@link #tagFixedGranules} tags. */
-    private static final int DIFFERING_GRANULES = 4;
-
     /**
      * A save is assumed to allocate at most this often for each page. {@link #anyFailure} fails no later allocation.
      */
     private static final int ALLOCATIONS_PER_PAGE = 4;
 
-    /** The patterns of tags that one step can store. A heap divides the page into objects, each with a tag. */
-    private enum StoredPattern {
-        ONE_GRANULE,
-        WHOLE_PAGE,
-        ANY_RANGE,
-        /** As many objects as the page has granules. */
-        FINEST_HEAP,
-        ANY_HEAP,
-        /** The heap that many pages of this run have in common. */
-        COMMON_HEAP,
-        /** Like {@link #ANY_HEAP}, but small numbers of objects are as common as large numbers. */
-        HEAP_OF_ANY_SCALE
-    }
-
-    /** A pattern is drawn from this list, so a pattern that is listed more often is more likely. */
-    private static final List<StoredPattern> WEIGHTED_PATTERNS = List.of(
-            StoredPattern.ONE_GRANULE,
-            StoredPattern.WHOLE_PAGE,
-            StoredPattern.ANY_RANGE,
-            StoredPattern.FINEST_HEAP,
-            StoredPattern.ANY_HEAP,
-            StoredPattern.COMMON_HEAP,
-            StoredPattern.COMMON_HEAP,
-            StoredPattern.COMMON_HEAP,
-            StoredPattern.COMMON_HEAP,
-            StoredPattern.HEAP_OF_ANY_SCALE,
-            StoredPattern.HEAP_OF_ANY_SCALE,
-            StoredPattern.HEAP_OF_ANY_SCALE);
-
     private final Preset preset;
     private final RandomNumbers random;
-
-    /** The number of heap objects in the layout that many pages of this run have in common. */
-    private final int objectsOfCommonPage;
+    private final RandomTagPatterns tagPatterns;
 
     /** Whether a save of the design may make more allocations than a save of the specification. */
     private boolean allowsAnyAllocations;
@@ -125,7 +71,7 @@ final class RandomGoals extends KernelGoals {
         super(allowed, frames, slots);
         this.preset = preset;
         this.random = random;
-        this.objectsOfCommonPage = 1 + random.nextInt(preset.bounds().granules());
+        this.tagPatterns = new RandomTagPatterns(preset, allowed, random);
     }
 
     /**
@@ -165,9 +111,7 @@ final class RandomGoals extends KernelGoals {
             // A resident page without tags: enable them, and write.
             // The range is the whole PMD mapping at the address, or else the page alone.
             List<Va> range = m.mm(mm).pagesAt(va);
-            return goalOfOneStep(new Mprotect(mm, range.get(0), range.size(), Prot.RW, /* mte= */ true))
-                    .then(finishAllWork())
-                    .then(write(mm, va));
+            return enableTags(mm, range.get(0), range.size()).then(write(mm, va));
         }
         if (page != null && m.folio(page).large() && preset.isOn("split") && random.oneIn(3)) {
             // Make one page differ first, to test that the split keeps each page's own tags and flags.
@@ -200,11 +144,15 @@ final class RandomGoals extends KernelGoals {
     /** If the page's VMA has no tags, half of the time enables them for this page alone and writes to it. */
     private Goal tagOnePage(Machine m, MmId mm, Va va) {
         boolean hasTags = m.mm(mm).vmas().at(va).mte();
-        return hasTags || random.nextBoolean()
-                ? Goal.REACHED
-                : goalOfOneStep(new Mprotect(mm, va, /* len= */ 1, Prot.RW, /* mte= */ true))
-                        .then(finishAllWork())
-                        .then(write(mm, va));
+        if (hasTags || random.nextBoolean()) {
+            return Goal.REACHED;
+        }
+        return enableTags(mm, va, /* pages= */ 1).then(write(mm, va));
+    }
+
+    /** Makes a range writable and tagged with mprotect. */
+    private Goal enableTags(MmId mm, Va start, int pages) {
+        return goalOfOneStep(new Mprotect(mm, start, pages, Prot.RW, /* mte= */ true)).then(finishAllWork());
     }
 
     /**
@@ -236,11 +184,12 @@ final class RandomGoals extends KernelGoals {
 
     /** Stores tags and perhaps data, if the page is writable. */
     Goal store(MmId mm, Va va) {
-        Goal tagged = storeTags(mm, va);
+        Goal tagged = tagPatterns.storeTags(mm, va);
         int dataValues = preset.bounds().data();
-        return dataValues > 1 && random.nextBoolean()
-                ? tagged.then(goalOfOneStep(new Store(mm, va, random.nextInt(dataValues))))
-                : tagged;
+        if (dataValues > 1 && random.nextBoolean()) {
+            return tagged.then(goalOfOneStep(new Store(mm, va, random.nextInt(dataValues))));
+        }
+        return tagged;
     }
 
     /**
@@ -286,79 +235,6 @@ final class RandomGoals extends KernelGoals {
         }
         // Prefer the allocation that waits. If the state does not allow it, take the ordinary fault.
         return firstPossible(m, new TaggedAlloc.Large(fault.mm(), fault.va(), fault.order(), page), fault);
-    }
-
-    // ---- patterns of tags
-
-    /**
-     * Stores tags in a random pattern. Most pages get the pattern of a heap of objects. About a quarter get the same
-     * heap, as the pages of one slab cache would. The others get a long range of one tag, a single tag, stripes, or
-     * tags in only a few fixed granules.
-     */
-    private Goal storeTags(MmId mm, Va va) {
-        int granules = preset.bounds().granules();
-        int highestTag = preset.bounds().tags() - 1;
-        // Half of the time, take an extreme: the lowest tag above 0, or the highest.
-        int tag = random.nextBoolean()
-                ? random.pick(List.of(Math.min(1, highestTag), highestTag))
-                : random.nextInt(highestTag + 1);
-        boolean hasManyGranules = granules >= MOST_STRIPES;
-        if (hasManyGranules && random.oneIn(16)) {
-            return stripes(mm, va, tag);
-        }
-        if (hasManyGranules && random.oneIn(9)) {
-            return tagFixedGranules(mm, va, highestTag);
-        }
-        Op single = new Stg(mm, va, firstLastOrRandomIndex(granules), tag);
-        Op preferred = switch (WEIGHTED_PATTERNS.get(random.nextInt(WEIGHTED_PATTERNS.size()))) {
-            case ONE_GRANULE -> single;
-            case WHOLE_PAGE -> new TagRange(mm, va, TagSpan.ALL, tag);
-            case ANY_RANGE -> new TagRange(mm, va, random.pick(List.of(TagSpan.values())), tag);
-            case FINEST_HEAP -> new TagHeap(mm, va, granules, tag);
-            case ANY_HEAP -> new TagHeap(mm, va, 1 + random.nextInt(granules), highestTag);
-            case COMMON_HEAP -> new TagHeap(mm, va, objectsOfCommonPage, highestTag);
-            case HEAP_OF_ANY_SCALE -> new TagHeap(mm, va, random.ofAnyScale(granules), tag);
-        };
-        // Store a single tag instead if the preset or the state does not allow the pattern.
-        return preset.enables(Ops.kindOf(preferred)) ? goalOfOneStep(preferred, single) : goalOfOneStep(single);
-    }
-
-    /** Divides a page into equal parts, and tags the same granule of each part, like a header in each object. */
-    private Goal stripes(MmId mm, Va va, int tag) {
-        int granules = preset.bounds().granules();
-        // The page gets 16, 8 or 4 stripes.
-        int stripeCount = MOST_STRIPES >> random.nextInt(3);
-        int period = granules / stripeCount;
-        Goal stripes = Goal.REACHED;
-        for (int granule = firstLastOrRandomIndex(period); granule < granules; granule += period) {
-            stripes = stripes.then(goalOfOneStep(new Stg(mm, va, granule, tag)));
-        }
-        return stripes;
-    }
-
-    /**
-     * Tags a few adjacent granules, the same ones throughout the run. The resulting pages are nearly equal, which
-     * defeats weak checksums and partial comparisons.
-     */
-    private Goal tagFixedGranules(MmId mm, Va va, int highestTag) {
-        int groups = preset.bounds().granules() / DIFFERING_GRANULES;
-        // Here objectsOfCommonPage serves only as a random number that is fixed for the run.
-        int group = objectsOfCommonPage % groups;
-        int first = group * DIFFERING_GRANULES;
-        Goal page = Goal.REACHED;
-        for (int granule = first; granule < first + DIFFERING_GRANULES; granule++) {
-            int tag = random.pick(List.of(0, Math.min(1, highestTag), highestTag, random.nextInt(highestTag + 1)));
-            // A new page has tag 0 everywhere, so that tag needs no store.
-            if (tag != 0) {
-                page = page.then(goalOfOneStep(new Stg(mm, va, granule, tag)));
-            }
-        }
-        return page;
-    }
-
-    /** An index below {@code count}: the first, the last or a random one, with equal chance. */
-    private int firstLastOrRandomIndex(int count) {
-        return random.pick(List.of(0, count - 1, random.nextInt(count)));
     }
 
     // ---- what the kernel does
@@ -436,7 +312,10 @@ final class RandomGoals extends KernelGoals {
 
     /** Splits a large folio, into single pages or sometimes into smaller folios of order 2 or more. */
     private Goal split(Pfn head, int order) {
-        int newOrder = order > 2 && random.nextBoolean() ? 2 + random.nextInt(order - 2) : 0;
+        int newOrder = 0;
+        if (order > 2 && random.nextBoolean()) {
+            newOrder = 2 + random.nextInt(order - 2);
+        }
         Goal unmapToMigrationEntries = unmapForMigration(head);
         boolean uneven = order > 2 && random.oneIn(3);
         return unmapToMigrationEntries

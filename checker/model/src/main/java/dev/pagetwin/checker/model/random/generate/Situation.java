@@ -1,23 +1,13 @@
 package dev.pagetwin.checker.model.random.generate;
 
-import dev.pagetwin.checker.model.random.generate.Activities.Activity;
-import dev.pagetwin.checker.model.random.generate.Activities.Kind;
-import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.Device;
-import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The setting of an {@link InterruptedRun}, which is a test that interrupts one activity on a folio with other
@@ -26,8 +16,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * run, so {@link #covering} picks a few by pairwise testing: any two values of different dimensions, such as shmem and
  * a synchronous device, occur together in some picked row.
  *
- * <p>A situation also builds its machine ({@link #bounds}) and the states in which races begin ({@link #starts}). These
- * states are reached by <em>activities</em>, such as a whole read or swap-out: see {@link Activities}.
+ * <p>A situation also builds its machine, in {@link #bounds}. {@link RaceStartStates} builds the states of that machine
+ * in which races begin.
  *
  * @param device the kind of swap device
  * @param neighbour where the neighbour is, if {@code tagging} says that there is one. The neighbour is a second folio,
@@ -104,27 +94,6 @@ record Situation(
 
         boolean hasProtNone() {
             return this == PROT_NONE || this == PROT_NONE_AND_PIN;
-        }
-    }
-
-    private static final MmId FIRST_MM = MmId.of(0);
-
-    /** The activities that lead from a folio that was just written to a start state. */
-    private static final List<Kind> HISTORY_KINDS = List.of(Kind.READ, Kind.FORK, Kind.SWAP_OUT);
-
-    /**
-     * A state in which races begin.
-     *
-     * @param steps the steps from boot to the state
-     * @param history the activities that the folio has gone through since it was written
-     */
-    record Start(Machine state, List<Op> steps, List<Kind> history) {
-        /** The start state after the steps of a goal. The history stays as it is. */
-        private Start then(Goal goal) {
-            List<Op> longer = new ArrayList<>(steps);
-            // follow() takes the goal's steps on the specification, and appends them to the list.
-            Machine after = Activities.follow(goal, state, Activities.MOST_STEPS, longer);
-            return new Start(after, longer, history);
         }
     }
 
@@ -237,13 +206,12 @@ record Situation(
      * short.
      */
     List<Object> paths() {
-        return obstacle == Obstacle.NONE
-                ? List.of(
-                        memory,
-                        device,
-                        "dynamic: " + (tagStorage != TagStorage.STATIC),
-                        "neighbour: " + tagging.hasNeighbour())
-                : List.of();
+        if (obstacle != Obstacle.NONE) {
+            return List.of();
+        }
+        boolean hasDynamicTagStorage = tagStorage != TagStorage.STATIC;
+        // The labels keep the two booleans distinct from each other.
+        return List.of(memory, device, "dynamic: " + hasDynamicTagStorage, "neighbour: " + tagging.hasNeighbour());
     }
 
     /** The values of this row without the obstacle. The neighbour's place is included only if there is a neighbour. */
@@ -286,78 +254,5 @@ record Situation(
                 /* blockPages= */ 2,
                 /* ratio= */ frames / tagPages);
         return bounds.withPages(frames + tagPages).withRegions(List.of(region));
-    }
-
-    /**
-     * Lists the distinct start states. Each is reached by writing to the folio, applying up to {@code maxActivities}
-     * activities, and finally adding the obstacle.
-     */
-    List<Start> starts(Bounds bounds, Activities activities, int maxActivities) {
-        Map<Machine, Start> starts = new LinkedHashMap<>();
-        Start written = afterFirstWrites(bounds, activities);
-        starts.put(written.state(), written);
-        // A breadth-first search: each round extends every known start by each activity, and keeps the new states.
-        for (int depth = 0; depth < maxActivities; depth++) {
-            for (Start start : List.copyOf(starts.values())) {
-                for (Kind kind : HISTORY_KINDS) {
-                    Start next = start.then(activities.begin(new Activity(kind, FIRST_MM), start.state()));
-                    List<Kind> history = Stream.concat(start.history().stream(), Stream.of(kind))
-                            .toList();
-                    starts.putIfAbsent(next.state(), new Start(next.state(), next.steps(), history));
-                }
-            }
-        }
-        // The folio ends the mapped range, which is the lower half of the address space.
-        Va lastPageOfFolio = Va.of(bounds.vas() / 2 - 1);
-        List<Start> withObstacle = new ArrayList<>();
-        for (Start start : starts.values()) {
-            Start obstructed = obstructed(start, activities, lastPageOfFolio);
-            if (obstructed != null) {
-                withObstacle.add(obstructed);
-            }
-        }
-        return List.copyOf(withObstacle);
-    }
-
-    /**
-     * The state after the folio and its neighbour are written. The folio lies at the end of the mapped range, and the
-     * neighbour at its start.
-     */
-    private Start afterFirstWrites(Bounds bounds, Activities activities) {
-        int folioPages = 1 << bounds.order();
-        int range = bounds.vas() / 2;
-        boolean allHaveTags = tagging == Tagging.TAGGED || tagging == Tagging.TAGGED_BESIDE_TAGGED;
-        Op mmap = activities.mmap(FIRST_MM, allHaveTags);
-        Machine afterMmap = mmap.step(Machine.boot(bounds)).machine();
-        Start start = new Start(afterMmap, List.of(mmap), /* history= */ List.of());
-        // Write to the last page of each folio. If only one folio has tags, mprotect enables them afterwards.
-        for (int page = folioPages - 1; page < range; page += folioPages) {
-            Va va = Va.of(page);
-            start = start.then(activities.write(FIRST_MM, va));
-            boolean isNeighbour = page != range - 1;
-            boolean needsTags = isNeighbour ? tagging.neighbourHasTags() : tagging.hasTags();
-            if (!allHaveTags && needsTags) {
-                start = start.then(activities.enableTags(FIRST_MM, va)).then(activities.write(FIRST_MM, va));
-            }
-        }
-        if (!tagging.hasNeighbour() || neighbour != Place.IN_SWAP) {
-            return start;
-        }
-        // An activity counts pages from the end of the range, so this is the last page of the neighbour.
-        Activity swapOutNeighbour = new Activity(Kind.SWAP_OUT, FIRST_MM, folioPages);
-        return start.then(activities.begin(swapOutNeighbour, start.state()));
-    }
-
-    /** Adds the obstacle to a start state. Returns null if the page cannot be pinned in that state. */
-    private @Nullable Start obstructed(Start start, Activities activities, Va va) {
-        Start pinned = start;
-        if (obstacle.hasPin()) {
-            pinned = start.then(activities.pin(FIRST_MM, va));
-            boolean hasPinFailed = pinned.state().equals(start.state());
-            if (hasPinFailed) {
-                return null;
-            }
-        }
-        return obstacle.hasProtNone() ? pinned.then(activities.forbidAccess(pinned.state(), FIRST_MM, va)) : pinned;
     }
 }

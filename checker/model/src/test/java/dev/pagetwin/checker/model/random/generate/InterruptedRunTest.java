@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class InterruptedRunTest {
     /** A store of saved tags. */
-    private static final List<InterruptedRun> RUNS = InterruptedRun.all(StoreDesign.SLAB);
+    private static final List<InterruptedRun> RUNS = new InterruptedRunSelector(StoreDesign.SLAB).select();
 
     @Test
     void theRunsHaveEachPairOfValues() {

@@ -1,0 +1,45 @@
+package dev.pagetwin.checker.model.random;
+
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.random.generate.ExhaustiveRun;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.List;
+
+/**
+ * Computes how many steps a random search takes if the user gives no budget. The number depends on the design (the
+ * implementation under test). {@link RunSchedule} uses this class.
+ */
+final class DefaultStepBudget {
+    /** The default budget is this many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
+    private static final long STEPS_PER_PRESET = 1_100;
+
+    private static final long MIN_STEPS = 120_000;
+
+    /** The default budget for a design written in C, whose steps cost more. It covers one lap of stress runs. */
+    private static final long STEPS_FOR_C = 100_000;
+
+    /** A design that changes core mm has far more code to test than hooks have, and gets every stress run. */
+    private static final long STEPS_FOR_CORE_MM = 600_000;
+
+    private DefaultStepBudget() {}
+
+    /** The steps for random runs, plus the steps that the exhaustive runs are expected to take. */
+    static long compute(Design design, List<ExhaustiveRun> exhaustiveRuns) {
+        long steps = stepsForRandomRuns(design);
+        for (ExhaustiveRun exhaustiveRun : exhaustiveRuns) {
+            steps += exhaustiveRun.expectedSteps();
+        }
+        return steps;
+    }
+
+    private static long stepsForRandomRuns(Design design) {
+        // stepCost() is the time of a step, relative to the reference implementation.
+        boolean isWrittenInC = design.stepCost() > 1;
+        if (isWrittenInC) {
+            return STEPS_FOR_C;
+        }
+        int presets = DesignPresets.supportedBy(Presets.forRandomTests(), design).size();
+        return design.hasOnlyHooks() ? Math.max(MIN_STEPS, STEPS_PER_PRESET * presets) : STEPS_FOR_CORE_MM;
+    }
+}

@@ -1,0 +1,60 @@
+package dev.pagetwin.checker.model.random;
+
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.random.generate.Generator;
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.RunObserver;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Plans the mutants of a {@link RunSchedule}. A <em>mutant</em> is a short run that varies the steps of an earlier
+ * short run, its <em>parent</em>. The parent may itself be a mutant. Another worker may have executed the parent, so a
+ * mutant first repeats the parent to learn its steps.
+ *
+ * @param testsRejections whether the mutants also try steps that must be rejected
+ */
+record MutantPlanner(RunSchedule schedule, boolean testsRejections) {
+    /** One in so many mutants may use every operation, whatever the preset of its parent allows. */
+    private static final int WIDENED_ONE_IN = 2;
+
+    /** Plans the run with this number in the schedule as a mutant of a random earlier run. */
+    PlannedRun plan(long number, long seed) {
+        // The mutant's steps are drawn from the seed. Its parent is drawn from ~seed, so that the two are independent.
+        RandomNumbers choices = RandomNumbers.of(~seed);
+        while (true) {
+            // Draw one of the runs between the replays and this run.
+            long parentNumber = choices.nextLong(schedule.replays(), number);
+            // Runs have consecutive seeds.
+            long parentSeed = seed - (number - parentNumber);
+            PlannedRun parent = schedule.run(parentNumber, parentSeed);
+            // Only a run with a ShortScript can be mutated. For any other run, the loop draws again.
+            if (parent.script() instanceof ShortScript parentScript) {
+                return planMutantOf(parent, parentScript, choosePreset(parent, choices), seed);
+            }
+        }
+    }
+
+    /** Returns the parent's preset. On a small machine, the preset is sometimes widened to allow every operation. */
+    private static Preset choosePreset(PlannedRun parent, RandomNumbers choices) {
+        if (choices.oneIn(WIDENED_ONE_IN) && !ModelSize.isLarge(parent.preset().bounds())) {
+            return DesignPresets.widened(parent.preset());
+        }
+        return parent.preset();
+    }
+
+    private PlannedRun planMutantOf(PlannedRun parent, ShortScript parentScript, Preset preset, long seed) {
+        Supplier<List<Op>> stepsOfParent = () -> {
+            LiveRun repetition = new LiveRun(parent.boot(RunObserver.NONE)).limitedTo(parent.maxSteps());
+            return parentScript.repeatOn(repetition);
+        };
+        ShortScript script = new ShortScript(() -> new Generator(preset), stepsOfParent, seed, testsRejections);
+        int maxSteps = parent.maxSteps() + RunSchedule.MAX_SHORT_STEPS;
+        return new PlannedRun(
+                PlannedRun.Origin.MUTATED, schedule.design(), schedule.compare(), preset, maxSteps, script);
+    }
+}

@@ -1,0 +1,107 @@
+package dev.pagetwin.checker.model.random;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.random.generate.ExhaustiveRun;
+import dev.pagetwin.checker.model.random.generate.StressSize;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Says in words how much of its {@link RunSchedule} a random search has executed, such as "100 of 240 seeded bugs
+ * replayed". The reports of {@code check} and of the test base class {@code LockstepContract} print these phrases.
+ * {@link RunSchedule} explains the kinds of run.
+ */
+public final class ScheduleProgress {
+    /**
+     * A sweep is a short run that tries a hardware race at each PTE write. Until all sweeps are done, at least one in
+     * so many short runs is a sweep.
+     */
+    private static final long MAX_SHORT_RUNS_PER_SWEEP = 3;
+
+    /** A number of runs for each kind of run. */
+    record RunCounts(long replays, long stressRuns, long exhaustiveRuns, long shortRuns) {}
+
+    private final RunCounts executed;
+    private final int plannedReplays;
+    private final StressLaps stressLaps;
+    private final List<ExhaustiveRun> plannedExhaustiveRuns;
+    private final int plannedSweeps;
+
+    ScheduleProgress(
+            RunCounts executed,
+            int plannedReplays,
+            StressLaps stressLaps,
+            List<ExhaustiveRun> plannedExhaustiveRuns,
+            int plannedSweeps) {
+        this.executed = executed;
+        this.plannedReplays = plannedReplays;
+        this.stressLaps = stressLaps;
+        this.plannedExhaustiveRuns = plannedExhaustiveRuns;
+        this.plannedSweeps = plannedSweeps;
+    }
+
+    /** Says how many seeded (deliberately planted) bugs the search has replayed. */
+    public String describeReplays() {
+        if (plannedReplays == 0) {
+            return "no seeded bug replayed";
+        }
+        return executed.replays() + " of " + Phrases.count(plannedReplays, "seeded bug") + " replayed";
+    }
+
+    /** Says which machines of realistic size the search has tested. */
+    public String describeStressRuns() {
+        if (hasUserNamedPresets()) {
+            return "none, since presets were named";
+        }
+        int machines = stressLaps.runsPerLap();
+        if (!hasTestedEveryStressMachine()) {
+            return "only " + executed.stressRuns() + " of " + machines + " machines, since the search was short";
+        }
+        return Phrases.count(executed.stressRuns(), "run") + " on " + machines + " machines, "
+                + StressSize.describe(stressLaps.lap(0));
+    }
+
+    /** Says which cases the search has tested exhaustively. */
+    public String describeExhaustiveRuns() {
+        if (!hasFinishedExhaustiveRunsAndSweeps()) {
+            return "only a part of the exhaustive runs, since the search was short";
+        }
+        List<String> parts = new ArrayList<>();
+        if (!plannedExhaustiveRuns.isEmpty()) {
+            parts.add(ExhaustiveRun.describe(plannedExhaustiveRuns));
+        }
+        if (plannedSweeps > 0) {
+            parts.add("a race of hardware at each PTE write of " + Phrases.count(plannedSweeps, "run")
+                    + " on a clean folio");
+        }
+        if (parts.isEmpty()) {
+            return hasUserNamedPresets() ? "nothing, since presets were named" : "nothing";
+        }
+        return String.join("; ", parts);
+    }
+
+    /** Says what the search has left out of a default search, and why. The list is empty if nothing is left out. */
+    public List<String> describeOmissions() {
+        if (hasUserNamedPresets()) {
+            return List.of("other presets and real sizes, since presets were named");
+        }
+        if (hasTestedEveryStressMachine() && hasFinishedExhaustiveRunsAndSweeps()) {
+            return List.of();
+        }
+        return List.of("some real sizes or exhaustive runs, since the search was short");
+    }
+
+    /** A search has stress runs unless the user has named its presets. */
+    private boolean hasUserNamedPresets() {
+        return stressLaps.runsPerLap() == 0;
+    }
+
+    private boolean hasTestedEveryStressMachine() {
+        return executed.stressRuns() >= stressLaps.runsPerLap();
+    }
+
+    private boolean hasFinishedExhaustiveRunsAndSweeps() {
+        boolean areSweepsDone = executed.shortRuns() >= MAX_SHORT_RUNS_PER_SWEEP * plannedSweeps;
+        return executed.exhaustiveRuns() >= plannedExhaustiveRuns.size() && areSweepsDone;
+    }
+}

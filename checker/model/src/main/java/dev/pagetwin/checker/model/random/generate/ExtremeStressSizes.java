@@ -1,0 +1,114 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import static dev.pagetwin.checker.model.random.generate.StressMachines.FEW_GRANULES;
+import static dev.pagetwin.checker.model.random.generate.StressMachines.REGION_STARTS;
+import static dev.pagetwin.checker.model.random.generate.StressMachines.minimalMachine;
+import static dev.pagetwin.checker.model.random.generate.StressMachines.newSize;
+import static dev.pagetwin.checker.model.random.generate.StressMachines.withTagStorage;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+
+/**
+ * The {@link StressSize}s whose machine is very large in one way, such as its number of processes or of swap slots.
+ * Being large in several ways would be too slow. The counts lie just above a power of two, where tables and fields
+ * overflow. A machine with "history" in its name is small, but is run for many steps.
+ */
+final class ExtremeStressSizes {
+    private ExtremeStressSizes() {}
+
+    /**
+     * Lists the sizes. {@code withPages} sets the number of frames, {@code withOrder} the largest folio order, and
+     * {@code withCont} the number of PTEs in a contpte block.
+     *
+     * @param scale 1 or 2; multiplies some of the counts
+     */
+    static List<StressSize> generate(RandomNumbers random, int scale) {
+        Bounds base = minimalMachine(/* slotCache= */ random.oneIn(3), /* async= */ random.oneIn(3));
+        Bounds contpte = base.withGranules(FEW_GRANULES);
+        return List.of(
+                newSize(
+                        "full-swap",
+                        base.withSizes(/* mms= */ 2, /* vas= */ 640, /* slots= */ 320),
+                        /* pages= */ 300,
+                        /* steps= */ 4500),
+                newSize(
+                        "history",
+                        base.withSizes(/* mms= */ 2, /* vas= */ 12, /* slots= */ 8),
+                        /* pages= */ 6,
+                        /* steps= */ 40_000),
+                newSize(
+                        "processes",
+                        base.withSizes(/* mms= */ Bounds.MAX_MMS, /* vas= */ 4, /* slots= */ 16),
+                        /* pages= */ 3,
+                        /* steps= */ 1200),
+                newSize(
+                        "high-numbers",
+                        base.withSizes(/* mms= */ 2, /* vas= */ Va.MAX, /* slots= */ 3 * 32_768),
+                        /* pages= */ 24,
+                        /* steps= */ 100),
+                newSize(
+                        "many-pages",
+                        base.withSizes(/* mms= */ 1, /* vas= */ 1200 * scale, /* slots= */ 2048 * scale),
+                        /* pages= */ 1200 * scale,
+                        /* steps= */ 100),
+                newSize(
+                        "contpte-history",
+                        contpte.withPages(48)
+                                .withSizes(/* mms= */ 3, /* vas= */ 48, /* slots= */ 16)
+                                .withOrder(4)
+                                .withCont(16),
+                        /* pages= */ 32,
+                        /* steps= */ 4000 * scale),
+                newSize(
+                        "contpte-blocks",
+                        contpte.withPages(1152)
+                                .withSizes(/* mms= */ 1, /* vas= */ 1152, /* slots= */ 16)
+                                .withOrder(4)
+                                .withCont(16),
+                        /* pages= */ 1152,
+                        /* steps= */ 200),
+                newSize(
+                        "contpte-16k",
+                        contpte.withPages(384)
+                                .withSizes(/* mms= */ 2, /* vas= */ 384, /* slots= */ 1)
+                                .withOrder(7)
+                                .withCont(128),
+                        /* pages= */ 256,
+                        /* steps= */ 100),
+                newSize(
+                        "full-tag-blocks",
+                        withTagStorage(
+                                        base.withSizes(/* mms= */ 1, /* vas= */ 544, /* slots= */ 4),
+                                        /* blocks= */ 2,
+                                        /* blockPages= */ 9,
+                                        randomRegionStart(random))
+                                .withOrder(5),
+                        /* pages= */ 544,
+                        /* steps= */ 200),
+                newSize(
+                        "tag-block-history",
+                        withTagStorage(
+                                        base.withSizes(/* mms= */ 2, /* vas= */ 8, /* slots= */ 4),
+                                        /* blocks= */ 3,
+                                        /* blockPages= */ 1,
+                                        randomRegionStart(random))
+                                .withOrder(1),
+                        /* pages= */ 6,
+                        /* steps= */ 4000 * scale),
+                newSize(
+                        "many-tag-blocks",
+                        withTagStorage(
+                                base.withSizes(/* mms= */ 1, /* vas= */ 72, /* slots= */ 4),
+                                /* blocks= */ 68,
+                                /* blockPages= */ 1,
+                                randomRegionStart(random)),
+                        /* pages= */ 72,
+                        /* steps= */ 100));
+    }
+
+    private static int randomRegionStart(RandomNumbers random) {
+        return random.pick(REGION_STARTS);
+    }
+}

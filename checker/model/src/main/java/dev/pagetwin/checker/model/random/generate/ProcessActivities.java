@@ -1,0 +1,218 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.checker.model.random.generate.Activities.Kind;
+import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
+import dev.pagetwin.checker.model.twin.state.ReportedMachine;
+import dev.pagetwin.checker.model.twin.steps.Goal;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Advice;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.access.GupWrite;
+import dev.pagetwin.spec.op.access.Load;
+import dev.pagetwin.spec.op.access.Stg;
+import dev.pagetwin.spec.op.access.Store;
+import dev.pagetwin.spec.op.fork.Fork;
+import dev.pagetwin.spec.op.fork.Pin;
+import dev.pagetwin.spec.op.large.Large;
+import dev.pagetwin.spec.op.large.LargeSwapIn;
+import dev.pagetwin.spec.op.shmem.Punch;
+import dev.pagetwin.spec.op.shmem.Shmem;
+import dev.pagetwin.spec.op.swap.SwapIn;
+import dev.pagetwin.spec.op.swap.SwapInFree;
+import dev.pagetwin.spec.op.vma.Madvise;
+import dev.pagetwin.spec.op.vma.Mmap;
+import dev.pagetwin.spec.op.vma.Mprotect;
+import dev.pagetwin.spec.op.vma.Mremap;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The steps of the {@link Activities} that a process performs: reads and writes with their page faults, fork, mremap,
+ * mprotect and discarding a page. The process's <em>range</em> is the half of its address space that it has mapped.
+ *
+ * <p>Each activity is a {@link Goal}: a function from a state of the specification ({@code m}, or {@code now} for a
+ * later state) to the next step, or to null at its end. {@link Goal#REACHED} has no steps, and stands for "does not
+ * apply here". {@code a.then(b)} follows two goals in turn, and {@code a.once()} takes only one step of a goal.
+ *
+ * <p>The goals may use every operation. They reuse a freed frame or slot at once, so that a stale reference to it has a
+ * visible effect.
+ */
+final class ProcessActivities extends KernelGoals {
+    /** The number of pages in the largest folio. */
+    private final int folioPages;
+
+    private final int rangePages;
+    private final boolean isShmem;
+
+    ProcessActivities(Bounds bounds) {
+        super(bounds, /* allowed= */ op -> true);
+        this.folioPages = 1 << bounds.order();
+        this.rangePages = bounds.vas() / 2;
+        this.isShmem = bounds.offsets() > 0;
+    }
+
+    /** The goal of a process's activity on the page at {@code va}. Its range begins at {@code start}. */
+    Goal begin(Kind kind, Machine m, MmId mm, Va start, Va va) {
+        Offset offset = m.offset(mm, va);
+        return switch (kind) {
+            case READ -> faultIn(mm, va, /* write= */ false, /* preferred= */ Goal.REACHED);
+            case READ_BYPASSING_SWAP_CACHE -> faultIn(mm, va, /* write= */ false, now -> bypassingSwapInStep(now, mm));
+            case READ_FREEING_SLOT -> faultIn(mm, va, /* write= */ false, now -> firstPossible(now, new SwapInFree.Slot(mm)));
+            case READ_WHOLE_FOLIO -> faultIn(mm, va, /* write= */ false, now -> largeSwapInStep(now, mm));
+            case WRITE -> write(mm, va);
+            case GUP_WRITE -> goalOfOneStep(new GupWrite(mm, va, /* data= */ 1));
+            case FORK -> fork(m, mm);
+            case MOVE -> move(mm, start, va);
+            case PROTECT -> protect(m.mm(mm).vmas().at(va), mm, start, va);
+            case DISCARD -> discard(mm, va, offset);
+            default -> Goal.REACHED;
+        };
+    }
+
+    /** Forks into the first process id that is free. */
+    private Goal fork(Machine m, MmId mm) {
+        Op[] forks =
+                m.bounds().mmIds().stream().map(child -> new Fork(mm, child)).toArray(Op[]::new);
+        return call(mm, forks);
+    }
+
+    /**
+     * Drops a page. A private page has no offset, and is dropped with {@code MADV_DONTNEED}. A shmem page is dropped by
+     * punching a hole at its offset.
+     */
+    private Goal discard(MmId mm, Va va, @Nullable Offset offset) {
+        return call(mm, offset == null ? new Madvise(mm, va, /* len= */ 1, Advice.DONTNEED) : new Punch(offset));
+    }
+
+    /**
+     * Moves the range to the other half of the addresses. If the range has several VMAs, moves only the page at
+     * {@code va}.
+     */
+    private Goal move(MmId mm, Va start, Va va) {
+        Va otherHalf = Va.of(start.index() < rangePages ? rangePages : 0);
+        Va samePageInOtherHalf = Va.of((va.index() + rangePages) % (2 * rangePages));
+        Op moveRange = new Mremap(mm, start, rangePages, rangePages, otherHalf);
+        Op movePage = new Mremap(mm, va, /* len= */ 1, /* size= */ 1, samePageInOtherHalf);
+        return call(mm, moveRange, movePage);
+    }
+
+    /** The step of a swap fault that reads one page and bypasses the swap cache, or null if that is not possible. */
+    private @Nullable Op bypassingSwapInStep(Machine m, MmId mm) {
+        return withFreeFrames(m, /* order= */ 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
+    }
+
+    /**
+     * The next step of a swap fault that handles a whole large folio: first the read, and then the mapping. Null if
+     * neither step is possible.
+     */
+    private @Nullable Op largeSwapInStep(Machine m, MmId mm) {
+        int order = m.bounds().order();
+        if (order > 0) {
+            Op read = withFreeFrames(m, order, page -> new LargeSwapIn.Read(mm, page, order, /* bypass= */ false));
+            if (read != null) {
+                return read;
+            }
+        }
+        return firstPossible(m, new LargeSwapIn.Map(mm));
+    }
+
+    /**
+     * An mprotect of the range. A writable VMA with tags becomes read-only. Any other VMA becomes writable and gets
+     * tags. If tags were off before, the process then stores a tag, so that there is a tag to lose.
+     */
+    private Goal protect(Vma vma, MmId mm, Va start, Va va) {
+        Prot prot = vma.mte() && vma.prot().writable() ? Prot.RO : Prot.RW;
+        Goal protect = call(mm, new Mprotect(mm, start, rangePages, prot, /* mte= */ true));
+        return vma.mte() ? protect : protect.then(write(mm, va));
+    }
+
+    /** Maps the range of a process that has none. */
+    Op mmap(MmId mm, boolean mte) {
+        return isShmem
+                ? new Shmem.Mmap(mm, Va.of(0), rangePages, Offset.of(0), Prot.RW, mte)
+                : new Mmap(mm, Va.of(0), rangePages, Prot.RW, mte);
+    }
+
+    /** Enables tags on one page with mprotect. */
+    Goal enableTags(MmId mm, Va va) {
+        return call(mm, new Mprotect(mm, va, /* len= */ 1, Prot.RW, /* mte= */ true));
+    }
+
+    /** Gives a page {@code PROT_NONE}. */
+    Goal forbidAccess(Machine m, MmId mm, Va va) {
+        boolean hasMte = m.mm(mm).vmas().at(va).mte();
+        return call(mm, new Mprotect(mm, va, /* len= */ 1, Prot.NONE, hasMte));
+    }
+
+    /** Pins a page for writing if that is allowed, and otherwise for reading. */
+    Goal pin(MmId mm, Va va) {
+        return goalOfOneStep(new Pin(mm, va, /* write= */ true), new Pin(mm, va, /* write= */ false));
+    }
+
+    /**
+     * Writes to a page. If possible, stores a tag that no page and no slot has yet, so that stale tags can be detected.
+     * Otherwise stores data.
+     */
+    Goal write(MmId mm, Va va) {
+        // Stg is the instruction that stores the tag of one granule.
+        Goal store = m -> firstPossible(m, new Stg(mm, va, /* granule= */ 0, unusedTag(m)), new Store(mm, va, /* data= */ 1));
+        return faultIn(mm, va, /* write= */ true, /* preferred= */ Goal.REACHED).then(store.once());
+    }
+
+    /** One more than the highest tag in the first granule of any page or slot. Wraps around to 1. */
+    private static int unusedTag(Machine m) {
+        int highest = 0;
+        for (Pfn pfn : m.bounds().pfns()) {
+            highest = Math.max(highest, m.page(pfn).tags().get(0));
+        }
+        for (SlotId slot : m.bounds().slotIds()) {
+            highest = Math.max(highest, ReportedMachine.content(m, slot).tags().get(0));
+        }
+        int largestTag = m.bounds().tags() - 1;
+        return 1 + highest % largestTag;
+    }
+
+    /**
+     * Takes the page faults that an access needs, but not the access itself.
+     *
+     * @param preferred gives the step to prefer while a fault is in progress; {@link Goal#REACHED} for no preference
+     */
+    private Goal faultIn(MmId mm, Va va, boolean write, Goal preferred) {
+        Op access = write ? new Store(mm, va, /* data= */ 0) : new Load(mm, va);
+        return m -> {
+            if (!m.alive(mm)) {
+                return null;
+            }
+            if (m.mmapLocked(mm)) {
+                // A fault or another call is in progress. Continue it with the preferred step, or else its usual step.
+                Op chosen = preferred.next(m);
+                return chosen != null ? chosen : callStep(m, mm);
+            }
+            // The access needs a fault for as long as the specification rejects it. guard() returns the reason for the
+            // rejection, or null if the access is allowed.
+            boolean needsFault = m.mm(mm).vmas().has(va) && access.guard(m) != null;
+            return needsFault ? fault(m, mm, va, write) : null;
+        };
+    }
+
+    /** Faults in a whole large folio where that is possible, and a single page otherwise. */
+    @Override
+    protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
+        int order = m.bounds().order();
+        Va folioStart = Va.of(va.index() - va.index() % folioPages);
+        Op large = order == 0 ? null : withFreeFrames(m, order, page -> new Large.Fault(mm, folioStart, order, page));
+        return large != null ? large : super.anonymousFault(m, mm, va, write);
+    }
+
+    /** Begins a system call with the first of the choices that is enabled, and finishes it. */
+    private Goal call(MmId mm, Op... choices) {
+        return goalOfOneStep(choices).then(finishCall(mm));
+    }
+}

@@ -1,0 +1,129 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.checker.model.random.generate.Activities.Activity;
+import dev.pagetwin.checker.model.random.generate.Activities.Kind;
+import dev.pagetwin.checker.model.random.generate.Situation.Obstacle;
+import dev.pagetwin.checker.model.random.generate.Situation.Place;
+import dev.pagetwin.checker.model.random.generate.Situation.Tagging;
+import dev.pagetwin.checker.model.twin.steps.Goal;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Builds the states in which the races of an {@link InterruptedRun} begin. A state is reached in three phases:
+ *
+ * <ol>
+ *   <li>Map and write the folio under test, and its <em>neighbour</em> (a second folio) if the situation has one.
+ *   <li>Apply a few {@link Activities} to the folio, such as a whole swap-out and then a read.
+ *   <li>Add the situation's <em>obstacle</em>: a pin, {@code PROT_NONE}, or both.
+ * </ol>
+ *
+ * @param bounds the situation's machine, with the settings of the implementation under test
+ */
+record RaceStartStates(Situation situation, Bounds bounds, Activities activities) {
+    private static final MmId FIRST_MM = MmId.of(0);
+
+    /** The activities that lead from a folio that was just written to a start state. */
+    private static final List<Kind> HISTORY_KINDS = List.of(Kind.READ, Kind.FORK, Kind.SWAP_OUT);
+
+    /**
+     * A state in which races begin.
+     *
+     * @param steps the steps from boot to the state
+     * @param history the activities that the folio has gone through since it was written
+     */
+    record Start(Machine state, List<Op> steps, List<Kind> history) {
+        /** The start state after the steps of a goal. The history stays as it is. */
+        private Start then(Goal goal) {
+            List<Op> longer = new ArrayList<>(steps);
+            // follow() takes the goal's steps on the specification, and appends them to the list.
+            Machine after = Activities.follow(goal, state, Activities.MOST_STEPS, longer);
+            return new Start(after, longer, history);
+        }
+    }
+
+    /**
+     * Lists the distinct start states. Each is reached by writing to the folio, applying up to {@code maxActivities}
+     * activities, and finally adding the obstacle.
+     */
+    List<Start> list(int maxActivities) {
+        Map<Machine, Start> starts = new LinkedHashMap<>();
+        Start written = afterFirstWrites();
+        starts.put(written.state(), written);
+        // A breadth-first search: each round extends every known start by each activity, and keeps the new states.
+        for (int depth = 0; depth < maxActivities; depth++) {
+            for (Start start : List.copyOf(starts.values())) {
+                for (Kind kind : HISTORY_KINDS) {
+                    Start next = start.then(activities.begin(new Activity(kind, FIRST_MM), start.state()));
+                    List<Kind> history = new ArrayList<>(start.history());
+                    history.add(kind);
+                    starts.putIfAbsent(next.state(), new Start(next.state(), next.steps(), List.copyOf(history)));
+                }
+            }
+        }
+        // The folio ends the mapped range, which is the lower half of the address space.
+        Va lastPageOfFolio = Va.of(bounds.vas() / 2 - 1);
+        List<Start> withObstacle = new ArrayList<>();
+        for (Start start : starts.values()) {
+            Start obstructed = addObstacle(start, lastPageOfFolio);
+            if (obstructed != null) {
+                withObstacle.add(obstructed);
+            }
+        }
+        return List.copyOf(withObstacle);
+    }
+
+    /**
+     * The state after the folio and its neighbour are written. The folio lies at the end of the mapped range, and the
+     * neighbour at its start.
+     */
+    private Start afterFirstWrites() {
+        Tagging tagging = situation.tagging();
+        ProcessActivities process = activities.ofProcess();
+        int folioPages = 1 << bounds.order();
+        int range = bounds.vas() / 2;
+        boolean allHaveTags = tagging == Tagging.TAGGED || tagging == Tagging.TAGGED_BESIDE_TAGGED;
+        Op mmap = process.mmap(FIRST_MM, allHaveTags);
+        Machine afterMmap = mmap.step(Machine.boot(bounds)).machine();
+        Start start = new Start(afterMmap, List.of(mmap), /* history= */ List.of());
+        // Write to the last page of each folio. If only one folio has tags, mprotect enables them afterwards.
+        for (int page = folioPages - 1; page < range; page += folioPages) {
+            Va va = Va.of(page);
+            start = start.then(process.write(FIRST_MM, va));
+            boolean isNeighbour = page != range - 1;
+            boolean needsTags = isNeighbour ? tagging.neighbourHasTags() : tagging.hasTags();
+            if (!allHaveTags && needsTags) {
+                start = start.then(process.enableTags(FIRST_MM, va)).then(process.write(FIRST_MM, va));
+            }
+        }
+        if (!tagging.hasNeighbour() || situation.neighbour() != Place.IN_SWAP) {
+            return start;
+        }
+        // An activity counts pages from the end of the range, so this is the last page of the neighbour.
+        Activity swapOutNeighbour = new Activity(Kind.SWAP_OUT, FIRST_MM, folioPages);
+        return start.then(activities.begin(swapOutNeighbour, start.state()));
+    }
+
+    /** Adds the obstacle to a start state. Returns null if the page cannot be pinned in that state. */
+    private @Nullable Start addObstacle(Start start, Va va) {
+        Obstacle obstacle = situation.obstacle();
+        ProcessActivities process = activities.ofProcess();
+        Start pinned = start;
+        if (obstacle.hasPin()) {
+            pinned = start.then(process.pin(FIRST_MM, va));
+            boolean hasPinFailed = pinned.state().equals(start.state());
+            if (hasPinFailed) {
+                return null;
+            }
+        }
+        return obstacle.hasProtNone() ? pinned.then(process.forbidAccess(pinned.state(), FIRST_MM, va)) : pinned;
+    }
+}

@@ -1,0 +1,149 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
+import dev.pagetwin.checker.model.twin.steps.Goal;
+import dev.pagetwin.spec.id.TagSpan;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.access.Stg;
+import dev.pagetwin.spec.op.access.TagHeap;
+import dev.pagetwin.spec.op.access.TagRange;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Draws the pattern of tags that a program stores in a page, for the {@link RandomGoals} of one run. The pattern
+ * matters to code that compresses or compares tags.
+ *
+ * <p>A <em>granule</em> is the part of a page that has one tag, and the step {@code Stg} stores the tag of one granule.
+ * A pattern is returned as a {@link Goal}, which yields its steps one by one. {@link Goal#REACHED} has no steps, and
+ * {@code a.then(b)} follows two goals in turn.
+ */
+final class RandomTagPatterns extends KernelGoals {
+    /** The largest number of tagged granules in a striped page: see {@link #stripes}. */
+    private static final int MOST_STRIPES = 16;
+
+    /** The number of adjacent granules that {@link #tagFixedGranules} tags. */
+    private static final int DIFFERING_GRANULES = 4;
+
+    /** The patterns of tags that one step can store. A heap divides the page into objects, each with a tag. */
+    private enum StoredPattern {
+        ONE_GRANULE,
+        WHOLE_PAGE,
+        ANY_RANGE,
+        /** As many objects as the page has granules. */
+        FINEST_HEAP,
+        ANY_HEAP,
+        /** The heap that many pages of this run have in common. */
+        COMMON_HEAP,
+        /** Like {@link #ANY_HEAP}, but small numbers of objects are as common as large numbers. */
+        HEAP_OF_ANY_SCALE
+    }
+
+    /** A pattern is drawn from this list, so a pattern that is listed more often is more likely. */
+    private static final List<StoredPattern> WEIGHTED_PATTERNS = List.of(
+            StoredPattern.ONE_GRANULE,
+            StoredPattern.WHOLE_PAGE,
+            StoredPattern.ANY_RANGE,
+            StoredPattern.FINEST_HEAP,
+            StoredPattern.ANY_HEAP,
+            StoredPattern.COMMON_HEAP,
+            StoredPattern.COMMON_HEAP,
+            StoredPattern.COMMON_HEAP,
+            StoredPattern.COMMON_HEAP,
+            StoredPattern.HEAP_OF_ANY_SCALE,
+            StoredPattern.HEAP_OF_ANY_SCALE,
+            StoredPattern.HEAP_OF_ANY_SCALE);
+
+    private final Preset preset;
+    private final RandomNumbers random;
+
+    /** The number of heap objects in the layout that many pages of this run have in common. */
+    private final int objectsOfCommonPage;
+
+    RandomTagPatterns(Preset preset, Predicate<Op> allowed, RandomNumbers random) {
+        super(preset.bounds(), allowed);
+        this.preset = preset;
+        this.random = random;
+        this.objectsOfCommonPage = 1 + random.nextInt(preset.bounds().granules());
+    }
+
+    /**
+     * Stores tags in a random pattern. Most pages get the pattern of a heap of objects. About a quarter get the same
+     * heap, as the pages of one slab cache would. The others get a long range of one tag, a single tag, stripes, or
+     * tags in only a few fixed granules.
+     */
+    Goal storeTags(MmId mm, Va va) {
+        int granules = preset.bounds().granules();
+        int highestTag = preset.bounds().tags() - 1;
+        int tag = randomTag(highestTag);
+        boolean hasManyGranules = granules >= MOST_STRIPES;
+        if (hasManyGranules && random.oneIn(16)) {
+            return stripes(mm, va, tag);
+        }
+        if (hasManyGranules && random.oneIn(9)) {
+            return tagFixedGranules(mm, va, highestTag);
+        }
+        Op single = new Stg(mm, va, firstLastOrRandomIndex(granules), tag);
+        Op preferred = switch (WEIGHTED_PATTERNS.get(random.nextInt(WEIGHTED_PATTERNS.size()))) {
+            case ONE_GRANULE -> single;
+            case WHOLE_PAGE -> new TagRange(mm, va, TagSpan.ALL, tag);
+            case ANY_RANGE -> new TagRange(mm, va, random.pick(List.of(TagSpan.values())), tag);
+            case FINEST_HEAP -> new TagHeap(mm, va, granules, tag);
+            case ANY_HEAP -> new TagHeap(mm, va, 1 + random.nextInt(granules), highestTag);
+            case COMMON_HEAP -> new TagHeap(mm, va, objectsOfCommonPage, highestTag);
+            case HEAP_OF_ANY_SCALE -> new TagHeap(mm, va, random.ofAnyScale(granules), tag);
+        };
+        // Store a single tag instead if the preset or the state does not allow the pattern.
+        return preset.enables(Ops.kindOf(preferred)) ? goalOfOneStep(preferred, single) : goalOfOneStep(single);
+    }
+
+    /** Draws a tag. Half of the time the tag is an extreme: the lowest tag above 0, or the highest. */
+    private int randomTag(int highestTag) {
+        if (random.nextBoolean()) {
+            return random.pick(List.of(Math.min(1, highestTag), highestTag));
+        }
+        return random.nextInt(highestTag + 1);
+    }
+
+    /** Divides a page into equal parts, and tags the same granule of each part, like a header in each object. */
+    private Goal stripes(MmId mm, Va va, int tag) {
+        int granules = preset.bounds().granules();
+        // The page gets 16, 8 or 4 stripes.
+        int stripeCount = MOST_STRIPES >> random.nextInt(3);
+        int period = granules / stripeCount;
+        Goal stripes = Goal.REACHED;
+        for (int granule = firstLastOrRandomIndex(period); granule < granules; granule += period) {
+            stripes = stripes.then(goalOfOneStep(new Stg(mm, va, granule, tag)));
+        }
+        return stripes;
+    }
+
+    /**
+     * Tags a few adjacent granules, the same ones throughout the run. The resulting pages are nearly equal, which
+     * defeats weak checksums and partial comparisons.
+     */
+    private Goal tagFixedGranules(MmId mm, Va va, int highestTag) {
+        int groups = preset.bounds().granules() / DIFFERING_GRANULES;
+        // Here objectsOfCommonPage serves only as a random number that is fixed for the run.
+        int group = objectsOfCommonPage % groups;
+        int first = group * DIFFERING_GRANULES;
+        Goal page = Goal.REACHED;
+        for (int granule = first; granule < first + DIFFERING_GRANULES; granule++) {
+            int tag = random.pick(List.of(0, Math.min(1, highestTag), highestTag, random.nextInt(highestTag + 1)));
+            // A new page has tag 0 everywhere, so that tag needs no store.
+            if (tag != 0) {
+                page = page.then(goalOfOneStep(new Stg(mm, va, granule, tag)));
+            }
+        }
+        return page;
+    }
+
+    /** An index below {@code count}: the first, the last or a random one, with equal chance. */
+    private int firstLastOrRandomIndex(int count) {
+        return random.pick(List.of(0, count - 1, random.nextInt(count)));
+    }
+}

@@ -1,0 +1,99 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.tagstorage.Region;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The parts from which {@link ExtremeStressSizes} and {@link PairwiseStressSizes} build the machines of stress runs,
+ * which are long random runs on large machines.
+ */
+final class StressMachines {
+    /** The number of granules in a page of 4 KB. A granule is 16 bytes that share one tag. */
+    static final int GRANULES_4K = 256;
+
+    static final int GRANULES_16K = 1024;
+    static final int GRANULES_64K = 4096;
+
+    /** Enough for machines that test page tables or tag storage, since that code never looks at the tags themselves. */
+    static final int FEW_GRANULES = 2;
+
+    /** Enough frames for a few races, since a stress run swaps each page out before it touches the next. */
+    static final int FEW_FRAMES = 6;
+
+    /**
+     * The frames at which a region of tagged memory may start. The values other than 0 are deliberately not aligned to
+     * the region's blocks.
+     */
+    static final List<Integer> REGION_STARTS = List.of(0, 2, 16);
+
+    /**
+     * A <em>path</em> is a group of operations, such as all steps of migration. These are the optional paths that the
+     * random steps of a stress run may use.
+     */
+    private static final Set<String> PATHS = Set.of(
+            "tag-range",
+            "tag-heap",
+            "mremap",
+            "migrate",
+            "large",
+            "split",
+            "shmem",
+            "pageout",
+            "punch",
+            "large-swap-in",
+            "lazy-free",
+            "willneed");
+
+    /** Replaces {@link #PATHS} on a machine with contpte. */
+    private static final Set<String> CONTPTE_PATHS =
+            Set.of("tag-heap", "mremap", "migrate", "large", "split", "age", "batch", "smmu", "collapse");
+
+    /** The operations that random steps may not use, since the stress run itself starts and ends processes. */
+    private static final Set<String> EXCLUDED_OPERATIONS = Set.of("fork", "exit");
+
+    private StressMachines() {}
+
+    /** A minimal machine with 4 KB pages, which the callers enlarge. */
+    static Bounds minimalMachine(boolean slotCache, boolean async) {
+        Profile profile =
+                new Profile(Profile.SaveAt.WRITEBACK, slotCache, async ? Profile.Device.ASYNC : Profile.Device.SYNC);
+        return new Bounds(
+                /* mms= */ 1,
+                /* vas= */ 1,
+                FEW_FRAMES,
+                /* slots= */ 1,
+                GRANULES_4K,
+                /* tags= */ 16,
+                /* data= */ 1,
+                profile);
+    }
+
+    /** A size whose preset allows the operations that suit the machine. */
+    static StressSize newSize(String name, Bounds bounds, int pages, int steps) {
+        boolean hasContpte = bounds.cont() > 1;
+        boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
+        Set<String> paths = new HashSet<>(hasContpte ? CONTPTE_PATHS : PATHS);
+        if (hasDynamicTagStorage) {
+            paths.addAll(Set.of("batch", "tagged-alloc"));
+        }
+        Preset preset = new Preset(StressSize.PREFIX + name, "real sizes", bounds, paths, EXCLUDED_OPERATIONS);
+        return new StressSize(preset, pages, steps);
+    }
+
+    /**
+     * Gives the machine one region of dynamic tag storage, with as many data pages for each page of tags as real
+     * hardware has. The data pages begin at frame {@code start}, and the pages of tags follow them.
+     */
+    static Bounds withTagStorage(Bounds bounds, int blocks, int blockPages, int start) {
+        int tagPages = blocks * blockPages;
+        int dataPages = tagPages * Region.RATIO;
+        int tagStart = start + dataPages;
+        Region region = new Region(start, dataPages, tagStart, tagPages, blockPages, Region.RATIO);
+        return bounds.withGranules(FEW_GRANULES).withPages(tagStart + tagPages).withRegions(List.of(region));
+    }
+}
