@@ -11,25 +11,19 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
-import javax.tools.ForwardingJavaFileManager;
 import javax.tools.JavaCompiler;
 import javax.tools.JavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Compiles the source file of a design (the user's implementation under test) with javac, in this process. javac also
- * compiles the other sources that the file refers to, which {@link SourceTree} finds for it. This is the only class
- * that needs a JDK, and not just a Java runtime.
+ * compiles the other sources that the file refers to, which {@link DesignSourceTree} finds for it. Only these two
+ * classes need a JDK, and not just a Java runtime.
  */
 final class DesignCompiler {
     /**
@@ -55,24 +49,18 @@ final class DesignCompiler {
                 problem -> messages.append(problem + System.lineSeparator()),
                 /* locale= */ null,
                 StandardCharsets.UTF_8)) {
-            // If both the user and pagetwin's jar have a library, the user's version wins, as it does when the design
-            // runs.
-            List<Path> classpath = new ArrayList<>(libraries);
-            classpath.addAll(ClassPath.of(DesignCompiler.class.getClassLoader()));
-            files.setLocationFromPaths(StandardLocation.CLASS_PATH, classpath);
-            files.setLocationFromPaths(StandardLocation.SOURCE_PATH, List.of());
-            files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
+            setLocations(files, libraries, classes);
             Iterable<? extends JavaFileObject> design = files.getJavaFileObjects(file);
 
             JavacTask parseTask = (JavacTask) javac.getTask(
                     new StringWriter(), files, /* diagnosticListener= */ null, OPTIONS, /* classes= */ null, design);
             String packageName = packageOf(parseTask);
-            String className = qualified(packageName, DesignSource.simpleNameOf(file));
+            String className = qualifiedName(packageName, DesignSource.simpleNameOf(file));
             if (DesignLoader.isShared(className)) {
                 throw new BadInput(file + ": found the package " + packageName
                         + ", whose classes come from pagetwin's jar; give the design a package of its own");
             }
-            SourceTree tree = new SourceTree(files, directory, packageName, searched);
+            DesignSourceTree tree = new DesignSourceTree(files, directory, packageName, searched);
             boolean succeeded = javac.getTask(
                             messages, tree, /* diagnosticListener= */ null, OPTIONS, /* classes= */ null, design)
                     .call();
@@ -95,6 +83,16 @@ final class DesignCompiler {
         }
     }
 
+    private static void setLocations(StandardJavaFileManager files, List<Path> libraries, Path classes)
+            throws IOException {
+        // If both the user and pagetwin's jar have a library, the user's version wins, as it does when the design runs.
+        List<Path> classpath = new ArrayList<>(libraries);
+        classpath.addAll(ClassPath.of(DesignCompiler.class.getClassLoader()));
+        files.setLocationFromPaths(StandardLocation.CLASS_PATH, classpath);
+        files.setLocationFromPaths(StandardLocation.SOURCE_PATH, List.of());
+        files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
+    }
+
     /** Parses the file to find its package. Syntax errors are ignored here, since the real compilation reports them. */
     private static String packageOf(JavacTask task) throws IOException {
         for (CompilationUnitTree unit : task.parse()) {
@@ -106,85 +104,7 @@ final class DesignCompiler {
         return "";
     }
 
-    private static String qualified(String packageName, String simpleName) {
+    static String qualifiedName(String packageName, String simpleName) {
         return packageName.isEmpty() ? simpleName : packageName + "." + simpleName;
-    }
-
-    /**
-     * Gives javac the other sources. The sources of the design's own package lie beside the design's file. Other
-     * packages are found only if the directories are named after the package, as is usual. They are then looked up
-     * below the root of that source tree.
-     */
-    private static final class SourceTree extends ForwardingJavaFileManager<StandardJavaFileManager> {
-        private final Path directory;
-        private final String designPackage;
-        private final @Nullable Path root;
-        private final Consumer<Path> searched;
-        private final Map<JavaFileObject, String> classNames = new IdentityHashMap<>();
-
-        SourceTree(StandardJavaFileManager files, Path directory, String designPackage, Consumer<Path> searched) {
-            super(files);
-            this.directory = directory;
-            this.designPackage = designPackage;
-            this.root = rootAbove(directory, designPackage);
-            this.searched = searched;
-        }
-
-        /**
-         * The root of the source tree, such as {@code src} for {@code src/com/arm} and the package {@code com.arm}.
-         * Null if the directories are not named after the package.
-         */
-        private static @Nullable Path rootAbove(Path directory, String packageName) {
-            if (packageName.isEmpty()) {
-                return directory;
-            }
-            Path relative = Path.of("", packageName.split("\\."));
-            return directory.endsWith(relative)
-                    ? directory.resolve("../".repeat(relative.getNameCount())).normalize()
-                    : null;
-        }
-
-        private @Nullable Path directoryOf(String packageName) {
-            if (packageName.equals(designPackage)) {
-                return directory;
-            }
-            // The shared packages always come from pagetwin's jar, and never from the user's sources.
-            boolean isInTree = !DesignLoader.isShared(packageName + ".");
-            return root != null && isInTree ? root.resolve(packageName.replace('.', '/')) : null;
-        }
-
-        /** @throws IOException if a directory cannot be listed */
-        @Override
-        public Iterable<JavaFileObject> list(
-                Location location, String packageName, Set<JavaFileObject.Kind> kinds, boolean recurse)
-                throws IOException {
-            if (location != StandardLocation.SOURCE_PATH) {
-                return super.list(location, packageName, kinds, recurse);
-            }
-            Path packageDirectory = directoryOf(packageName);
-            if (packageDirectory == null) {
-                return List.of();
-            }
-            searched.accept(packageDirectory);
-            if (!Files.isDirectory(packageDirectory)) {
-                return List.of();
-            }
-            List<JavaFileObject> sources = new ArrayList<>();
-            try (Stream<Path> entries = Files.list(packageDirectory)) {
-                for (Path file : entries.filter(DesignSource::isSourceOfClass).toList()) {
-                    JavaFileObject source =
-                            fileManager.getJavaFileObjects(file).iterator().next();
-                    classNames.put(source, qualified(packageName, DesignSource.simpleNameOf(file)));
-                    sources.add(source);
-                }
-            }
-            return sources;
-        }
-
-        @Override
-        public String inferBinaryName(Location location, JavaFileObject file) {
-            String className = classNames.get(file);
-            return className != null ? className : super.inferBinaryName(location, file);
-        }
     }
 }

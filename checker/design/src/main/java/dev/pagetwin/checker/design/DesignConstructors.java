@@ -30,13 +30,6 @@ final class DesignConstructors {
             Double.class, Double::valueOf,
             String.class, text -> text);
 
-    /**
-     * A constructor with its arguments.
-     *
-     * @param text the arguments in canonical form, such as {@code (8,true)}; empty if there are none
-     */
-    record Call(Constructor<?> constructor, List<Object> arguments, String text) {}
-
     private DesignConstructors() {}
 
     /**
@@ -60,17 +53,17 @@ final class DesignConstructors {
     }
 
     /** Finds the public constructor for the parameters in a name such as {@code Pool(8,true)}. Exactly one must fit. */
-    static Call bind(Class<?> design, String name) throws DesignException {
-        List<String> values = split(name);
-        List<Call> calls = new ArrayList<>();
+    static DesignInstantiator bind(Class<?> design, String name) throws DesignException {
+        List<String> values = splitParameters(name);
+        List<DesignInstantiator> matches = new ArrayList<>();
         for (Constructor<?> constructor : design.getConstructors()) {
-            List<Object> arguments = arguments(constructor, values);
+            List<Object> arguments = parseArguments(constructor, values);
             if (arguments != null) {
-                calls.add(new Call(constructor, arguments, format(design, arguments)));
+                matches.add(new DesignInstantiator(constructor, arguments, format(design, arguments)));
             }
         }
-        if (calls.size() == 1) {
-            return calls.get(0);
+        if (matches.size() == 1) {
+            return matches.get(0);
         }
         String signatures = Stream.of(design.getConstructors())
                 .map(DesignConstructors::signature)
@@ -79,12 +72,12 @@ final class DesignConstructors {
         if (signatures.isEmpty()) {
             throw new DesignException("design " + name + ": has no public constructor");
         }
-        if (calls.isEmpty()) {
+        if (matches.isEmpty()) {
             throw new DesignException("design " + design.getName() + ": found "
                     + (values.isEmpty() ? "no parameters" : "the parameters " + DesignParameters.parameterListOf(name))
                     + ", expected " + signatures);
         }
-        throw new DesignException("design " + name + ": " + calls.size()
+        throw new DesignException("design " + name + ": " + matches.size()
                 + " constructors take these parameters; keep only one of " + signatures);
     }
 
@@ -92,7 +85,7 @@ final class DesignConstructors {
      * Splits the parameters of a name such as {@code Pool(8, true)} into their texts, ignoring spaces around the
      * punctuation.
      */
-    private static List<String> split(String name) throws DesignException {
+    private static List<String> splitParameters(String name) throws DesignException {
         String list = DesignParameters.parameterListOf(name).replaceAll(" *([(,)]) *", "$1");
         if (list.isEmpty() || list.equals("()")) {
             return List.of();
@@ -106,7 +99,7 @@ final class DesignConstructors {
     }
 
     /** The values as the constructor's types; null if they do not fit. */
-    private static @Nullable List<Object> arguments(Constructor<?> constructor, List<String> values) {
+    private static @Nullable List<Object> parseArguments(Constructor<?> constructor, List<String> values) {
         if (constructor.getParameterCount() != values.size()) {
             return null;
         }
@@ -123,7 +116,7 @@ final class DesignConstructors {
 
     private static @Nullable Object parse(Class<?> type, String text) {
         if (type.isEnum()) {
-            return constants(type).get(text);
+            return enumConstantsByName(type).get(text);
         }
         // The wrapper class of a primitive type, such as Integer for int. Any other type stays as it is.
         Class<?> boxed = MethodType.methodType(type).wrap().returnType();
@@ -135,7 +128,7 @@ final class DesignConstructors {
         }
     }
 
-    private static Map<String, Object> constants(Class<?> type) {
+    private static Map<String, Object> enumConstantsByName(Class<?> type) {
         Map<String, Object> byName = new LinkedHashMap<>();
         @Nullable Object[] values = type.getEnumConstants();
         if (values != null) {
@@ -152,7 +145,7 @@ final class DesignConstructors {
     private static String signature(Constructor<?> constructor) {
         StringJoiner types = new StringJoiner(",", "(", ")");
         for (Class<?> type : constructor.getParameterTypes()) {
-            types.add(type.isEnum() ? String.join("|", constants(type).keySet()) : type.getSimpleName());
+            types.add(type.isEnum() ? String.join("|", enumConstantsByName(type).keySet()) : type.getSimpleName());
         }
         return types.toString();
     }

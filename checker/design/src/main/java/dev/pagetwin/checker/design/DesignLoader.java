@@ -9,9 +9,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -25,9 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>Shared classes, which belong to the JDK or to pagetwin, come from the parent loader.
  *   <li>Tools, which are logging frameworks and test libraries, are loaded unchanged.
- *   <li>The design's {@linkplain #isOwn own} classes are defined anew by this loader, with assertions on. Two kinds of
- *       code are inserted into them. Probes record line coverage. Guards ({@link GuardWriter}) stop endless loops and
- *       calls such as {@code System.exit}. A failure report points only to source lines of these classes.
+ *   <li>The design's own classes ({@link OwnClassDetector}) are defined anew by this loader, with assertions on. Two
+ *       kinds of code are inserted into them. Probes record line coverage. Guards ({@link GuardWriter}) stop endless
+ *       loops and calls such as {@code System.exit}. A failure report points only to source lines of these classes.
  *   <li>All other classes are libraries. A second loader defines them anew, with assertions and guards but without
  *       probes.
  * </ul>
@@ -40,10 +38,10 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
      * The shared packages outside the JDK. pagetwin works with objects of these classes, so the design must use
      * pagetwin's copies of them, even if its own class path has them too.
      */
-    private static final List<String> SHARED = List.of("dev.pagetwin.", "org.eclipse.collections.");
+    private static final List<String> SHARED_PACKAGES = List.of("dev.pagetwin.", "org.eclipse.collections.");
 
     /** Assertion libraries, and the runtimes of coverage agents. */
-    private static final List<String> TEST_TOOLS = List.of(
+    private static final List<String> TEST_TOOL_PACKAGES = List.of(
             "org.junit.",
             "org.opentest4j.",
             "org.assertj.",
@@ -67,9 +65,6 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
      */
     final Set<String> identityHashes = new ConcurrentSkipListSet<>();
 
-    /** Captures up to two leading parts of a class's package, such as {@code com.arm.} of {@code com.arm.mte.Pool}. */
-    private static final String ORGANISATION = "^((?:[^.]+\\.){0,2}).*";
-
     /** The full name of the design's class. */
     private final String designName;
 
@@ -78,8 +73,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     private final URLClassLoader toolLoader;
 
     private final LibraryLoader libraries;
-    /** Remembers for each package whether its classes are the user's own. See {@link #isOwn}. */
-    private final Map<String, Boolean> ownByPackage = new ConcurrentHashMap<>();
+    private final OwnClassDetector ownClasses;
 
     private final LineCoverage lineCoverage = new LineCoverage();
     private volatile boolean usesJars;
@@ -90,6 +84,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
         super(CodeOrigin.DESIGN_LOADER, classpath, parent);
         this.designName = designName;
         this.parent = parent;
+        this.ownClasses = new OwnClassDetector(designName);
         this.toolLoader = new URLClassLoader(classpath, parent);
         this.libraries = new LibraryLoader(this);
         // Turn assertions on, whatever the JVM's -ea and -da options say.
@@ -123,53 +118,23 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
         return usesJars;
     }
 
+    /** Whether the design must use pagetwin's copy of a class. */
     static boolean isShared(String className) {
-        return SHARED.stream().anyMatch(className::startsWith);
+        return SHARED_PACKAGES.stream().anyMatch(className::startsWith);
     }
 
     private static boolean isTool(String className) {
-        return Loggers.isInFramework(className) || TEST_TOOLS.stream().anyMatch(className::startsWith);
+        return Loggers.isInFramework(className) || TEST_TOOL_PACKAGES.stream().anyMatch(className::startsWith);
     }
 
     /** The file of one of the design's own classes; null for any other class. */
     @Nullable
     URL ownClassFile(String name) {
-        URL file = isShared(name) || isTool(name) ? null : classFile(name);
-        return file != null && isOwn(name, file) ? file : null;
-    }
-
-    /**
-     * Whether a class is the user's own, and not a library's. This is a guess. A class counts as the user's own if it
-     * lies in a directory and not in a jar, if its package begins like the design's package, or if it refers to
-     * pagetwin. A package cannot be split between two loaders, so the first class that is asked about decides for its
-     * whole package.
-     */
-    private boolean isOwn(String name, URL file) {
-        String packageWithDot = name.substring(0, name.lastIndexOf('.') + 1);
-        return ownByPackage.computeIfAbsent(
-                packageWithDot,
-                packageName -> isInDirectory(file) || beginsLikeDesign(packageName) || refersToPagetwin(file));
-    }
-
-    /**
-     * Whether a class uses a class of pagetwin. A class file holds the names of the classes that it uses as plain text,
-     * so a search of its bytes is enough.
-     */
-    private static boolean refersToPagetwin(URL classFile) {
-        return new String(read(classFile), StandardCharsets.ISO_8859_1).contains("dev/pagetwin/");
-    }
-
-    /**
-     * Whether a package starts with the first two parts of the design's package, such as {@code com.arm.}. If the
-     * design is in the unnamed package, only that package matches.
-     */
-    private boolean beginsLikeDesign(String packageName) {
-        String organisation = designName.replaceFirst(ORGANISATION, "$1");
-        return organisation.isEmpty() ? packageName.isEmpty() : packageName.startsWith(organisation);
-    }
-
-    private static boolean isInDirectory(URL file) {
-        return file.getProtocol().equals("file");
+        if (isShared(name) || isTool(name)) {
+            return null;
+        }
+        URL file = classFile(name);
+        return file != null && ownClasses.isOwn(name, file) ? file : null;
     }
 
     /**
@@ -203,7 +168,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
             // The class is shared or missing, so leave it to the parent.
             return super.loadClass(name, resolve);
         }
-        if (!isInDirectory(file)) {
+        if (!OwnClassDetector.isInDirectory(file)) {
             usesJars = true;
         }
         return isTool(name) ? toolLoader.loadClass(name) : findClass(name);
@@ -223,7 +188,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
         }
         synchronized (getClassLoadingLock(name)) {
             try {
-                Class<?> type = isOwn(name, file) ? defineOwnClass(name, file) : libraries.define(name, file);
+                Class<?> type = ownClasses.isOwn(name, file) ? defineOwnClass(name, file) : libraries.define(name, file);
                 loaded.add(type);
                 return type;
             } catch (UncheckedIOException e) {
@@ -233,16 +198,16 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     }
 
     private Class<?> defineOwnClass(String name, URL file) {
-        Class<?> known = findLoadedClass(name);
-        if (known != null) {
-            return known;
+        Class<?> alreadyDefined = findLoadedClass(name);
+        if (alreadyDefined != null) {
+            return alreadyDefined;
         }
-        byte[] withProbes = lineCoverage.withProbes(name, read(file));
+        byte[] withProbes = lineCoverage.withProbes(name, readBytes(file));
         byte[] code = addGuards(name, withProbes, this, identityHashes::add);
         return defineClass(name, code, 0, code.length);
     }
 
-    private static byte[] read(URL file) {
+    static byte[] readBytes(URL file) {
         try (InputStream in = file.openStream()) {
             return in.readAllBytes();
         } catch (IOException e) {
@@ -286,11 +251,11 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
         }
 
         Class<?> define(String name, URL file) {
-            Class<?> known = findLoadedClass(name);
-            if (known != null) {
-                return known;
+            Class<?> alreadyDefined = findLoadedClass(name);
+            if (alreadyDefined != null) {
+                return alreadyDefined;
             }
-            byte[] code = addGuards(name, read(file), this, /* identityHashes= */ line -> {});
+            byte[] code = addGuards(name, readBytes(file), this, /* identityHashes= */ line -> {});
             return defineClass(name, code, 0, code.length);
         }
     }

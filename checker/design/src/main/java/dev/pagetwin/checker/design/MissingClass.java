@@ -34,16 +34,16 @@ final class MissingClass {
             }
         }
         String problem = "no such class on the class path " + classpath;
-        List<String> sameName = classes.stream()
-                .filter(name -> simpleName(name).equals(simpleName(className)) && !name.equals(className))
-                .toList();
         for (Path entry : classpath) {
             if (isInsidePackage(entry, className)) {
                 return entry + " is within its package; give the directory above that package";
             }
         }
-        if (!sameName.isEmpty()) {
-            return problem + "; did you mean " + quoted(sameName.get(0)) + "?";
+        for (String name : classes) {
+            boolean isInOtherPackage = simpleName(name).equals(simpleName(className)) && !name.equals(className);
+            if (isInOtherPackage) {
+                return problem + "; did you mean " + quoted(name) + "?";
+            }
         }
         Path source = sourceOf(className, classpath);
         if (source != null) {
@@ -63,10 +63,16 @@ final class MissingClass {
     /** Whether the entry points too deep, such as {@code classes/com} for the class {@code com.arm.Pool}. */
     private static boolean isInsidePackage(Path entry, String className) {
         Path classFile = Path.of(className.replace('.', '/') + ".class");
-        return Files.isDirectory(entry)
-                && ClassFiles.filesIn(entry, ".class").stream()
-                        .anyMatch(file -> file.toAbsolutePath().normalize().endsWith(classFile)
-                                && entry.relativize(file).getNameCount() < classFile.getNameCount());
+        if (!Files.isDirectory(entry)) {
+            return false;
+        }
+        for (Path file : ClassFiles.filesIn(entry, ".class")) {
+            boolean isWantedClass = file.toAbsolutePath().normalize().endsWith(classFile);
+            if (isWantedClass && entry.relativize(file).getNameCount() < classFile.getNameCount()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static List<String> classesIn(Path entry) throws IOException {

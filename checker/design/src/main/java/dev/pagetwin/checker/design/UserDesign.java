@@ -3,22 +3,14 @@ package dev.pagetwin.checker.design;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.design.inspect.Inspector;
 import dev.pagetwin.checker.design.inspect.TestStatics;
-import dev.pagetwin.checker.design.inspect.Wiring;
-import dev.pagetwin.checker.design.lines.LeakCheckCode;
 import dev.pagetwin.checker.design.lines.LineCoverage;
 import dev.pagetwin.checker.design.lines.StaticReads;
 import dev.pagetwin.checker.design.trace.HookRecorder;
 import dev.pagetwin.checker.model.code.DesignOrigin;
 import dev.pagetwin.checker.model.code.DesignProbe;
 import dev.pagetwin.checker.model.design.DesignException;
-import dev.pagetwin.checker.model.design.DesignParameters;
-import dev.pagetwin.checker.model.design.Reference;
-import dev.pagetwin.checker.model.guard.CaughtExceptions;
-import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -26,25 +18,13 @@ import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.PageTableHooks;
 import dev.pagetwin.impl.arch.Symmetric;
 import dev.pagetwin.impl.arch.TagStorageHooks;
-import dev.pagetwin.impl.path.shared.Paths;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
-import dev.pagetwin.spec.Profile.SaveAt;
 import dev.pagetwin.spec.id.Cpu;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
-import java.net.MalformedURLException;
-import java.net.URISyntaxException;
-import java.net.URL;
-import java.nio.file.FileSystemNotFoundException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.CodeSource;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -66,83 +46,60 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       runs look for leaks in those fields.
  * </ol>
  *
- * <p>Each {@link #boot} then creates a new instance of the class, in a new kernel.
+ * <p>Each {@link #boot} then creates a new instance of the class, in a new kernel. The remaining methods answer the
+ * checker's questions about the design, from its {@link DesignTraits} and from the inspector.
  */
 public final class UserDesign implements Design {
-    /** Matches the bytecode signature of {@code tryLock}, {@code tryReadLock} and {@code tryWriteLock}. */
-    private static final String TRYLOCK_METHODS = "try(Read|Write)?Lock\\(.*";
-
-    /**
-     * Matches the bytecode signature of {@code int bbmLevel()}. A design calls that method of the kernel to learn how
-     * strict the CPU is about break-before-make, the rule that a PTE must be invalidated before it is changed.
-     */
-    private static final String BBM_LEVEL_METHOD = "bbmLevel\\(\\)I";
-
-    /** The constructor and the arguments with which each instance is created. */
-    private final DesignConstructors.Call constructorCall;
-
-    private final DesignLoader loader;
-    /**
-     * A JUnit test has its own copy of the design's class. If the test sets a static field in that copy, the reloaded
-     * class does not see the new value. This object detects that mistake.
-     */
-    private final TestStatics testStatics;
+    /** How many source lines {@link #exceptionForUnrepeatedFailure} names. */
+    private static final int SUSPECT_LINES_SHOWN = 3;
 
     private final List<Path> classpath;
     private final @Nullable DesignSource source;
+    private final DesignLoader loader;
+    private final Class<? extends DesignHooks> type;
+
+    /** The constructor's arguments as text, such as {@code (8,true)}; empty if there are none. */
+    private final String argumentText;
+
+    private final DesignTraits traits;
     private final Inspector inspector;
-    /** Whether the design saves a page's tags when the page is unmapped, and not when it is written to swap. */
-    private final boolean savesAtUnmap;
-    /** Whether the design zeroes the tags of every page that is zeroed, even outside tagged VMAs. */
-    private final boolean scrubs;
-    /** Whether the design's code may call a trylock method. */
-    private final boolean triesLocks;
-
-    /** Whether the design's code asks for the CPU's break-before-make level, and so must be tested on every CPU. */
-    private final boolean asksForBbmLevel;
-
-    private final LineCoverage lineCoverage;
-
-    /** An instance that no kernel uses. It only tells which hooks the design has, and how they are configured. */
-    private final DesignHooks sample;
+    private final UserDesignBooter booter;
 
     private UserDesign(
-            DesignConstructors.Call constructorCall,
-            List<Path> classpath,
-            @Nullable DesignSource source,
-            DesignLoader loader,
-            @Nullable ClassLoader testLoader,
-            boolean learnsLeaks)
+            DesignRequest request, DesignLoader loader, DesignInstantiator instantiator, boolean learnsLeaks)
             throws DesignException {
-        this.classpath = List.copyOf(classpath);
-        this.source = source;
-        this.constructorCall = constructorCall;
-        this.sample = instantiate(constructorCall);
+        this.classpath = List.copyOf(request.classpath());
+        this.source = request.source();
         this.loader = loader;
-        this.savesAtUnmap = sample instanceof ArchHooks hooks && hooks.savesAtUnmap();
-        this.scrubs = sample instanceof ArchHooks hooks && hooks.scrubs();
-        this.triesLocks = loader.lineCoverage().mayCall(TRYLOCK_METHODS);
-        this.asksForBbmLevel = loader.lineCoverage().mayCall(BBM_LEVEL_METHOD);
+        this.argumentText = instantiator.argumentText();
+        // No kernel uses this instance. It only tells which hooks the design has, and how they are configured.
+        DesignHooks sample = instantiator.newInstance();
+        this.type = sample.getClass();
+        this.traits = DesignTraits.read(sample, loader.lineCoverage());
         this.inspector = new Inspector(
-                () -> instantiateOrReject(constructorCall),
-                /* loadedClasses= */ loader.loaded,
+                instantiator::newInstanceUnchecked,
+                loader.loaded,
                 learnsLeaks,
-                triesLocks,
-                leakCheckOf(sample.getClass(), loader));
-        // Record the initial values of the static fields that the design reads. They are taken from a fresh loader, in
-        // which none of the design's code has run yet.
-        this.testStatics = testLoader == null
-                ? TestStatics.NONE
-                : TestStatics.of(
-                        StaticReads.of(sample.getClass().getName(), loader::ownClassFile),
-                        testLoader,
-                        loader.fresh(),
-                        loader.loaded);
+                traits.triesLocks(),
+                DesignClassLoading.analyseLeakCheck(type, loader));
+        TestStatics testStatics = watchStaticFields(type, loader, request.testLoader());
         testStatics.check();
-        this.lineCoverage = loader.lineCoverage();
+        this.booter = new UserDesignBooter(type.getSimpleName() + argumentText, instantiator, inspector, testStatics);
         // The inspector has run the design without comparing it with the specification. The lines that have run so far
         // are thus not tested, and must not count as covered.
-        lineCoverage.reset();
+        loader.lineCoverage().reset();
+    }
+
+    /**
+     * Prepares to detect a mistake of a JUnit test: setting a static field of the design. The test has its own copy of
+     * the class, so the reloaded class would not see the new value.
+     */
+    private static TestStatics watchStaticFields(Class<?> type, DesignLoader loader, @Nullable ClassLoader testLoader) {
+        if (testLoader == null) {
+            return TestStatics.NONE;
+        }
+        StaticReads reads = StaticReads.of(type.getName(), loader::ownClassFile);
+        return TestStatics.of(reads, testLoader, loader.fresh(), loader.loaded);
     }
 
     /**
@@ -155,7 +112,8 @@ public final class UserDesign implements Design {
      * @throws BadInput if a property that the design declares is malformed
      */
     public static UserDesign load(String name, List<Path> classpath) throws DesignException {
-        return load(name, classpath, /* source= */ null, /* testLoader= */ null, /* learnsLeaks= */ true);
+        DesignRequest request = new DesignRequest(name, classpath, /* source= */ null, /* testLoader= */ null);
+        return load(request, /* learnsLeaks= */ true);
     }
 
     /**
@@ -165,12 +123,28 @@ public final class UserDesign implements Design {
      * @throws DesignException as {@link #load(String, List)} does
      */
     public static UserDesign load(DesignSource source, String parameters) throws DesignException {
-        return load(
-                source.className() + parameters,
-                source.classpath(),
-                source,
-                /* testLoader= */ null,
-                /* learnsLeaks= */ true);
+        return load(DesignRequest.forSource(source, parameters), /* learnsLeaks= */ true);
+    }
+
+    /**
+     * Reloads a class that a JUnit test has already loaded.
+     *
+     * @param parameters the arguments of its constructor
+     * @throws DesignException if the class does not come from a file, implements no hooks, or cannot be instantiated
+     *     with these parameters
+     * @throws BadInput if the test has set a static field that the design reads
+     */
+    public static UserDesign of(Class<?> type, List<?> parameters) throws DesignException {
+        return load(DesignRequest.forLoadedClass(type, parameters), /* learnsLeaks= */ true);
+    }
+
+    /**
+     * Reloads a class without parameters.
+     *
+     * @throws DesignException as {@link #of(Class, List)} does
+     */
+    public static UserDesign of(Class<?> type) throws DesignException {
+        return of(type, List.of());
     }
 
     /**
@@ -183,7 +157,7 @@ public final class UserDesign implements Design {
      */
     public static UserDesign uninspected(String name, List<Path> classpath, @Nullable ClassLoader testLoader)
             throws DesignException {
-        return load(name, classpath, /* source= */ null, testLoader, /* learnsLeaks= */ false);
+        return load(new DesignRequest(name, classpath, /* source= */ null, testLoader), /* learnsLeaks= */ false);
     }
 
     /**
@@ -192,142 +166,26 @@ public final class UserDesign implements Design {
      * @throws DesignException as {@link #of(Class, List)} does
      */
     public static UserDesign uninspected(Class<?> type, List<?> parameters) throws DesignException {
-        return uninspected(
-                type.getName() + DesignConstructors.format(type, parameters), classpathOf(type), loaderOf(type));
+        return load(DesignRequest.forLoadedClass(type, parameters), /* learnsLeaks= */ false);
     }
 
-    /**
-     * Loads, checks and inspects the class. All public loading methods end here.
-     *
-     * @param testLoader the class loader of the JUnit test that has already loaded the design; null outside a test
-     */
-    private static UserDesign load(
-            String name,
-            List<Path> classpath,
-            @Nullable DesignSource source,
-            @Nullable ClassLoader testLoader,
-            boolean learnsLeaks)
-            throws DesignException {
-        String className = DesignParameters.withoutParameters(name);
-        // The loader stays open: the design may load more of its classes at any step.
-        DesignLoader loader = new DesignLoader(
-                className, urls(classpath), testLoader != null ? testLoader : loaderOf(UserDesign.class));
-        // Instrument the design's classes for line coverage. This must happen before any of them is loaded.
-        loader.lineCoverage().prepare(className, loader::ownClassFile);
-        // Filter what the design prints to System.out and System.err.
-        DesignOutput.intercept();
-        Class<?> type;
+    /** @param learnsLeaks whether the inspector runs its workloads */
+    private static UserDesign load(DesignRequest request, boolean learnsLeaks) throws DesignException {
+        DesignLoader loader = request.newLoader();
+        Class<?> type = DesignClassLoading.loadClass(request, loader);
         try {
-            // The static initialiser is the user's code too, so start the detection of endless loops.
-            HangDetector.resetBudget();
-            type = Class.forName(className, /* initialize= */ true, loader);
-        } catch (ClassNotFoundException e) {
-            loader.closeJars();
-            throw new DesignException("design " + name + ": " + MissingClass.explain(className, classpath));
-        } catch (Error e) {
-            throw explainLoadFailure(name, e);
-        }
-        boolean implementsHooks = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
-                .anyMatch(hookInterface -> hookInterface.isAssignableFrom(type));
-        if (!implementsHooks) {
-            throw new DesignException("design " + name + ": does not implement " + ArchHooks.class.getName()
-                    + ", PageTableHooks or TagStorageHooks");
-        }
-        try {
-            requireHooks(type);
-            return new UserDesign(
-                    DesignConstructors.bind(type, name), classpath, source, loader, testLoader, learnsLeaks);
+            DesignClassLoading.requireAllHooks(type);
+            return new UserDesign(request, loader, DesignConstructors.bind(type, request.name()), learnsLeaks);
         } catch (DesignException | BadInput e) {
             throw e;
         } catch (Throwable e) {
-            throw explainLoadFailure(name, e);
+            throw DesignClassLoading.explainLoadFailure(request.name(), e);
         }
-    }
-
-    /**
-     * Analyses the bytecode of {@code leakedTags}, the hook with which a design reports its own leaks. The analysis may
-     * read the user's classes and all superclasses of the design, since the design may inherit the hook from one of
-     * pagetwin's classes.
-     */
-    private static LeakCheckCode leakCheckOf(Class<?> design, DesignLoader loader) {
-        Set<String> superclasses = new HashSet<>();
-        for (Class<?> type = design; type != null; type = type.getSuperclass()) {
-            superclasses.add(type.getName());
-        }
-        return LeakCheckCode.of(
-                design.getName(),
-                name -> superclasses.contains(name) ? loader.classFile(name) : loader.ownClassFile(name));
-    }
-
-    private static ClassLoader loaderOf(Class<?> type) {
-        return Objects.requireNonNullElse(type.getClassLoader(), ClassLoader.getSystemClassLoader());
-    }
-
-    /**
-     * Rejects a class that lacks a required hook. This happens if the class was compiled for an earlier version of
-     * pagetwin.
-     */
-    private static void requireHooks(Class<?> type) throws DesignException {
-        for (Method hook : type.getMethods()) {
-            // A concrete class has an abstract method only if the method was added to an interface afterwards.
-            if (Modifier.isAbstract(hook.getModifiers()) && !Modifier.isAbstract(type.getModifiers())) {
-                throw new DesignException("design " + type.getName() + ": lacks the required hook " + hook.getName()
-                        + "(); compile it with this version");
-            }
-        }
-    }
-
-    /** Whether the failure's stack trace has a frame in the user's code. */
-    private static boolean isThrownInDesign(Throwable failure) {
-        return ThrowSites.describeSiteInDesign(failure) != null;
-    }
-
-    /** Describes an error during loading as the user's mistake, or rethrows it if it is pagetwin's own. */
-    private static DesignException explainLoadFailure(String name, Throwable e) {
-        Throwable failure = CaughtExceptions.findRealFailure(e);
-        if (!isThrownInDesign(failure) && !(failure instanceof LinkageError)) {
-            // The design's code was not running, so the bug is pagetwin's.
-            throw CaughtExceptions.rethrow(failure);
-        }
-        return new DesignException("design " + name + ": cannot be loaded: " + ThrowSites.describe(failure));
-    }
-
-    /**
-     * Reloads a class that a JUnit test has already loaded, as {@link #load} would load it.
-     *
-     * @param parameters the arguments of its constructor
-     * @throws DesignException if the class does not come from a file, implements no hooks, or cannot be instantiated
-     *     with these parameters
-     * @throws BadInput if the test has set a static field that the design reads
-     */
-    public static UserDesign of(Class<?> type, List<?> parameters) throws DesignException {
-        String name = type.getName() + DesignConstructors.format(type, parameters);
-        return load(name, classpathOf(type), /* source= */ null, loaderOf(type), /* learnsLeaks= */ true);
-    }
-
-    /** The jar or directory from which a class was loaded; an empty list if that is not known. */
-    private static List<Path> classpathOf(Class<?> type) throws DesignException {
-        CodeSource source = type.getProtectionDomain().getCodeSource();
-        URL location = source == null ? null : source.getLocation();
-        try {
-            return location == null ? List.of() : List.of(Path.of(location.toURI()));
-        } catch (URISyntaxException | FileSystemNotFoundException e) {
-            throw new DesignException("design " + type.getName() + ": is at " + location + ", which is not a file");
-        }
-    }
-
-    /**
-     * Reloads a class without parameters.
-     *
-     * @throws DesignException as {@link #of(Class, List)} does
-     */
-    public static UserDesign of(Class<?> type) throws DesignException {
-        return of(type, List.of());
     }
 
     /** The full name of the class with its parameters, as {@link #load} takes it. */
     public String fullName() {
-        return className() + constructorCall.text();
+        return type.getName() + argumentText;
     }
 
     /**
@@ -345,11 +203,7 @@ public final class UserDesign implements Design {
 
     /** The design's class, as it was loaded for the run. */
     public Class<? extends DesignHooks> type() {
-        return sample.getClass();
-    }
-
-    private String className() {
-        return type().getName();
+        return type;
     }
 
     /**
@@ -364,7 +218,7 @@ public final class UserDesign implements Design {
 
     /** The lines of the design that have run since it was loaded. */
     public LineCoverage lineCoverage() {
-        return lineCoverage;
+        return loader.lineCoverage();
     }
 
     /**
@@ -374,36 +228,6 @@ public final class UserDesign implements Design {
      */
     Set<String> fieldsWithLeftovers() {
         return inspector.fieldsWithLeftovers();
-    }
-
-    private static URL[] urls(List<Path> classpath) throws DesignException {
-        List<URL> urls = new ArrayList<>();
-        for (Path path : classpath) {
-            if (!Files.isReadable(path)) {
-                throw new DesignException("class path " + path + ": not a readable file or directory");
-            }
-            try {
-                urls.add(path.toUri().toURL());
-            } catch (MalformedURLException e) {
-                throw new DesignException("class path " + path + ": " + e.getMessage());
-            }
-        }
-        return urls.toArray(URL[]::new);
-    }
-
-    private static DesignHooks instantiate(DesignConstructors.Call constructorCall) throws DesignException {
-        String name = constructorCall.constructor().getName() + constructorCall.text();
-        try {
-            HangDetector.resetBudget();
-            return (DesignHooks) constructorCall
-                    .constructor()
-                    .newInstance(constructorCall.arguments().toArray());
-        } catch (InvocationTargetException e) {
-            throw new DesignException(
-                    "design " + name + ": its constructor fails, " + ThrowSites.describe(CaughtExceptions.findRealFailure(e)));
-        } catch (ReflectiveOperationException | LinkageError e) {
-            throw new DesignException("design " + name + ": cannot be instantiated: " + e);
-        }
     }
 
     /** Tells the reports where the user's class has come from. */
@@ -420,17 +244,13 @@ public final class UserDesign implements Design {
 
     @Override
     public String name() {
-        return sample.getClass().getSimpleName() + constructorCall.text();
+        return booter.designName();
     }
 
     /** Adjusts a profile, which is the kernel's swap configuration, to when this design saves and zeroes tags. */
     @Override
     public Profile profile(Profile profile) {
-        if (!(sample instanceof ArchHooks)) {
-            return profile;
-        }
-        SaveAt save = savesAtUnmap ? SaveAt.UNMAP : SaveAt.WRITEBACK;
-        return profile.withTagHandling(save, scrubs);
+        return traits.adjustProfile(profile);
     }
 
     /**
@@ -445,7 +265,7 @@ public final class UserDesign implements Design {
     /** Whether the author declares that the numbering of processes, pages and slots makes no difference. */
     @Override
     public boolean declaresSymmetry() {
-        return sample.getClass().isAnnotationPresent(Symmetric.class);
+        return type.isAnnotationPresent(Symmetric.class);
     }
 
     /** Always true: a user's design cannot replace the core mm code. */
@@ -457,33 +277,18 @@ public final class UserDesign implements Design {
     /** Whether the design does nothing but store the tags of swapped-out pages. */
     @Override
     public boolean onlyStoresSwapTags() {
-        return !(sample instanceof PageTableHooks || sample instanceof TagStorageHooks);
+        return !traits.hasPageTableHooks() && !traits.hasTagStorageHooks();
     }
 
     /** Why the design cannot be tested on a machine of this size and configuration; null if it can. */
     @Override
     public @Nullable String skipReason(Bounds bounds) {
-        if (scrubs && !bounds.regions().isEmpty()) {
-            return "scrubs() needs tag storage for every page";
-        }
-        // Tag storage is the memory that holds tags. It is dynamic if it may hold ordinary data while no tags need it.
-        // Only the machine's regions allow that, and only if their tag storage is not ALWAYS reserved for tags.
-        boolean dynamicStorage = !bounds.regions().isEmpty() && bounds.profile().claim() != Profile.Claim.ALWAYS;
-        // A contpte block is a group of adjacent PTEs that share a TLB entry. cont() is its number of PTEs.
-        boolean hasContpteBlocks = bounds.cont() > 1;
-        boolean runsPageTableHooks = sample instanceof PageTableHooks && hasContpteBlocks;
-        boolean runsTagStorageHooks = sample instanceof TagStorageHooks && dynamicStorage;
-        if (sample instanceof ArchHooks || runsPageTableHooks || runsTagStorageHooks) {
-            return null;
-        }
-        return sample instanceof PageTableHooks
-                ? "the design needs a machine with contpte blocks"
-                : "the design needs a machine with dynamic tag storage";
+        return traits.skipReason(bounds);
     }
 
     @Override
     public boolean managesTagStorage() {
-        return sample instanceof TagStorageHooks;
+        return traits.hasTagStorageHooks();
     }
 
     /**
@@ -492,15 +297,15 @@ public final class UserDesign implements Design {
      */
     @Override
     public List<Cpu> cpus() {
-        if (!(sample instanceof PageTableHooks)) {
+        if (!traits.hasPageTableHooks()) {
             return Design.super.cpus();
         }
-        return asksForBbmLevel ? Cpu.ALL : Cpu.STRICTEST;
+        return traits.asksForBbmLevel() ? Cpu.ALL : Cpu.STRICTEST;
     }
 
     @Override
     public boolean triesLocks() {
-        return triesLocks;
+        return traits.triesLocks();
     }
 
     /** The names of the design's {@code @Sometimes} methods: conditions that its author expects a run to reach. */
@@ -524,13 +329,13 @@ public final class UserDesign implements Design {
     @Override
     public List<String> untestedParts() {
         List<String> untested = new ArrayList<>(inspector.untested());
-        if (scrubs && managesTagStorage()) {
+        if (traits.scrubs() && managesTagStorage()) {
             untested.add("the hooks for tag storage never run, since scrubs() needs tag storage for every page");
         }
         return untested;
     }
 
-    /** Advice on how to get the {@link #untestedParts} parts tested. */
+    /** Advice on how to get the {@link #untestedParts} tested. */
     @Override
     public List<String> adviceForUntestedParts() {
         return inspector.remedy();
@@ -551,8 +356,8 @@ public final class UserDesign implements Design {
         Set<String> linesWithIdentityHashes = loader.identityHashes;
         String suspects = linesWithIdentityHashes.isEmpty()
                 ? ""
-                : " at " + Phrases.first(3, List.copyOf(linesWithIdentityHashes));
-        return new Unsupported(className() + ": the design is not deterministic: a failure does not repeat "
+                : " at " + Phrases.first(SUSPECT_LINES_SHOWN, List.copyOf(linesWithIdentityHashes));
+        return new Unsupported(type.getName() + ": the design is not deterministic: a failure does not repeat "
                 + "with the same steps; look for identity hash codes" + suspects
                 + ", the order of a hash table, or state that save and load miss");
     }
@@ -566,7 +371,7 @@ public final class UserDesign implements Design {
     public void checkFinite() {
         String field = inspector.findEndlessField();
         if (field != null) {
-            throw new Unsupported(className() + "." + field
+            throw new Unsupported(type.getName() + "." + field
                     + ": has a new value after every swap-out, so the states never end; "
                     + "explore with --depth, or leave the field out in save and load");
         }
@@ -578,56 +383,11 @@ public final class UserDesign implements Design {
      */
     @Override
     public Kernel boot(Bounds bounds) {
-        return boot(bounds, /* recorder= */ null);
+        return booter.boot(bounds, /* recorder= */ null);
     }
 
-    /**
-     * Boots a kernel whose calls of the design go through the recorder, if there is one.
-     *
-     * @throws BadInput if the design's constructor fails, or a hook does while the kernel boots
-     * @throws RuntimeException if pagetwin's own code fails
-     */
-    Kernel boot(Bounds bounds, @Nullable HookRecorder recorder) {
-        // Check again, since a JUnit test may have set a static field after the design was loaded.
-        testStatics.check();
-        DesignHooks design = instantiateOrReject(constructorCall);
-        try {
-            HangDetector.resetBudget(Reference.geometry(bounds));
-            return bootInstance(bounds, design, recorder);
-        } catch (Throwable e) {
-            Throwable failure = CaughtExceptions.findRealFailure(e);
-            if (!isThrownInDesign(failure)) {
-                throw CaughtExceptions.rethrow(failure);
-            }
-            BadInput bad = new BadInput("design " + name() + ": does not boot, " + ThrowSites.describe(failure));
-            bad.initCause(failure);
-            throw bad;
-        }
-    }
-
-    private Kernel bootInstance(Bounds bounds, DesignHooks design, @Nullable HookRecorder recorder) {
-        // Collect the services: the kernel's objects to which the design may keep references. When the design's state
-        // is copied, the services must be left out.
-        List<Object> services = new ArrayList<>();
-        DesignHooks calledHooks = recorder == null ? design : recorder.wrap(design, services::add);
-        // Paths is the table of the kernel's code paths. Replace the paths that must call the design's hooks.
-        Paths paths = Wiring.paths(calledHooks, design.getClass(), services::add);
-        // A design without ArchHooks gets the reference's hooks for saving and restoring tags.
-        ArchHooks archHooks = calledHooks instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile());
-        // Every page frame starts with non-zero tags, to expose a design that relies on zero tags in a new frame.
-        Kernel kernel = Reference.bootWithStaleTags(bounds, archHooks, paths);
-        services.add(kernel.tagAccess());
-        services.add(kernel.geometry());
-        inspector.attach(kernel, design, services);
-        return kernel;
-    }
-
-    /** Creates a further instance, for callers that cannot throw a checked exception. */
-    private static DesignHooks instantiateOrReject(DesignConstructors.Call constructorCall) {
-        try {
-            return instantiate(constructorCall);
-        } catch (DesignException e) {
-            throw new BadInput(String.valueOf(e.getMessage()));
-        }
+    /** Boots a kernel whose calls of the design go through a recorder, for the report of a failure. */
+    Kernel bootWithRecorder(Bounds bounds, HookRecorder recorder) {
+        return booter.boot(bounds, recorder);
     }
 }

@@ -17,12 +17,12 @@ public final class UserDesignClasses implements DesignClasses {
 
     @Override
     public byte[] pack(List<Path> classpath) {
-        return ClassPath.pack(classpath);
+        return ClassPathArchive.pack(classpath);
     }
 
     /** @throws IOException if the files cannot be written */
     @Override
     public List<Path> unpack(byte[] archive) throws IOException {
-        return ClassPath.unpack(archive);
+        return ClassPathArchive.unpack(archive);
     }
 }

@@ -35,7 +35,7 @@ final class UserProbe implements DesignProbe {
 
     @Override
     public CallTracer newTracer(Bounds bounds) {
-        return new HookRecorder(bounds, recorder -> design.boot(bounds, recorder));
+        return new HookRecorder(bounds, recorder -> design.bootWithRecorder(bounds, recorder));
     }
 
     @Override

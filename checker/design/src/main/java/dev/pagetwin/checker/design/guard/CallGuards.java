@@ -18,8 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * blocking, or depending on chance. A guard is code that runs in place of a call of the JDK, such as
  * {@code System.exit}.
  *
- * <p>{@link #ALL} lists every {@link CallGuard}. {@link GuardWriter} and {@link CountingMethod} rewrite the design's
- * bytecode so that it calls the public methods of this class. They name those methods in strings.
+ * <p>{@link #ALL} lists every {@link CallGuard}. {@link GuardingMethod} and {@link CountingMethod} rewrite the
+ * design's bytecode so that it calls the public methods of this class. They name those methods in strings.
  */
 public final class CallGuards {
     private static final List<CallGuard> EXITS = List.of(
@@ -103,10 +103,11 @@ public final class CallGuards {
 
     /** Whether pagetwin's implementation has thrown this to reject a call by the design. */
     private static boolean isMisuseOfService(Throwable thrown) {
+        if (!(thrown instanceof IllegalStateException || thrown instanceof IllegalArgumentException)) {
+            return false;
+        }
         // The top frame of the stack trace tells who has thrown the exception.
-        return (thrown instanceof IllegalStateException || thrown instanceof IllegalArgumentException)
-                && Stream.of(thrown.getStackTrace())
-                        .limit(1)
-                        .anyMatch(frame -> frame.getClassName().startsWith("dev.pagetwin.impl."));
+        StackTraceElement[] stack = thrown.getStackTrace();
+        return stack.length > 0 && stack[0].getClassName().startsWith("dev.pagetwin.impl.");
     }
 }

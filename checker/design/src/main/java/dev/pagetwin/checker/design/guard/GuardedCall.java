@@ -57,16 +57,16 @@ record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> 
      */
     boolean isOverridden() throws NoSuchMethodException {
         int kind = method.getReferenceKind();
-        Class<?> declaring = method.getDeclaringClass();
-        boolean virtual = kind == MethodHandleInfo.REF_invokeVirtual || kind == MethodHandleInfo.REF_invokeInterface;
-        if (virtual
-                && !CodeOrigin.isInDesign(declaring)
+        Class<?> implementer = method.getDeclaringClass();
+        boolean isVirtual = kind == MethodHandleInfo.REF_invokeVirtual || kind == MethodHandleInfo.REF_invokeInterface;
+        if (isVirtual
+                && !CodeOrigin.isInDesign(implementer)
                 && CodeOrigin.isInDesign(receiver().getClass())) {
-            declaring = receiver()
+            implementer = receiver()
                     .getClass()
                     .getMethod(method.getName(), method.getMethodType().parameterArray())
                     .getDeclaringClass();
         }
-        return CodeOrigin.isInDesign(declaring);
+        return CodeOrigin.isInDesign(implementer);
     }
 }

@@ -13,7 +13,7 @@ import org.objectweb.asm.Type;
 
 /**
  * Rewrites one method of a design so that it reports to {@link JavaLocks} each monitor that it enters. If the method is
- * a hook, it also reports each return.
+ * a hook, which the kernel calls, it also reports each return, since no lock may be held then.
  */
 final class LockingMethod extends MethodVisitor {
     /** The name and descriptor of each hook. */
@@ -29,8 +29,8 @@ final class LockingMethod extends MethodVisitor {
     private final boolean isHook;
     private int line;
 
-    LockingMethod(MethodVisitor to, String className, String sourceFile, int access, String name, String descriptor) {
-        super(Opcodes.ASM9, to);
+    LockingMethod(MethodVisitor next, String className, String sourceFile, int access, String name, String descriptor) {
+        super(Opcodes.ASM9, next);
         this.className = className;
         this.sourceFile = sourceFile;
         this.access = access;
@@ -64,11 +64,12 @@ final class LockingMethod extends MethodVisitor {
 
     @Override
     public void visitInsn(int opcode) {
+        boolean isReturn = opcode >= Opcodes.IRETURN && opcode <= Opcodes.RETURN;
         if (opcode == Opcodes.MONITORENTER) {
             super.visitInsn(Opcodes.DUP);
             reportMonitor(sourceFile + ":" + line);
-        } else if (isHook && opcode >= Opcodes.IRETURN && opcode <= Opcodes.RETURN) {
-            call("hookReturns", "()V");
+        } else if (isHook && isReturn) {
+            emitCallOfJavaLocks("hookReturns", "()V");
         }
         super.visitInsn(opcode);
     }
@@ -76,10 +77,10 @@ final class LockingMethod extends MethodVisitor {
     /** Reports the object on top of the stack. */
     private void reportMonitor(String place) {
         super.visitLdcInsn(place);
-        call("entersMonitor", "(Ljava/lang/Object;Ljava/lang/String;)V");
+        emitCallOfJavaLocks("entersMonitor", "(Ljava/lang/Object;Ljava/lang/String;)V");
     }
 
-    private void call(String method, String descriptor) {
+    private void emitCallOfJavaLocks(String method, String descriptor) {
         super.visitMethodInsn(
                 Opcodes.INVOKESTATIC,
                 Type.getInternalName(JavaLocks.class),

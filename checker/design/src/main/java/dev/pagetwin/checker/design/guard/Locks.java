@@ -2,6 +2,7 @@ package dev.pagetwin.checker.design.guard;
 
 import java.util.List;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.StampedLock;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -22,14 +23,29 @@ final class Locks {
     private Locks() {}
 
     private static @Nullable Object lock(GuardedCall call) throws Throwable {
-        if (!waits(call) && JavaLocks.isBusy(call.receiver(), call.place())) {
+        if (!waitsWithoutLimit(call) && JavaLocks.isBusy(call.receiver(), call.place())) {
             return Boolean.FALSE;
         }
-        Object acquired = Waits.lock(call);
+        Object acquired = takeWithoutBlocking(call);
         if (!Boolean.FALSE.equals(acquired)) {
-            JavaLocks.locked(call.receiver(), call.place(), /* shared= */ false, waits(call));
+            JavaLocks.locked(call.receiver(), call.place(), /* shared= */ false, waitsWithoutLimit(call));
         }
         return acquired;
+    }
+
+    /** Takes a {@link Lock}, and returns whether that succeeded. */
+    private static @Nullable Object takeWithoutBlocking(GuardedCall call) throws Throwable {
+        Lock lock = (Lock) call.receiver();
+        boolean onlyTries = call.method().getName().equals("tryLock") && !call.hasTimeout();
+        boolean acquired = onlyTries ? Boolean.TRUE.equals(call.proceed()) : lock.tryLock();
+        if (!acquired && lock instanceof ReentrantLock) {
+            StaticLockWait.waitForOtherRun(lock);
+            return true;
+        }
+        if (acquired || onlyTries) {
+            return acquired;
+        }
+        return Waits.block(call);
     }
 
     private static @Nullable Object unlock(GuardedCall call) throws Throwable {
@@ -48,24 +64,35 @@ final class Locks {
             // A stamp of zero means that the try has failed.
             return 0L;
         }
-        int holdsBefore = holds(lock);
-        Object stamp = Waits.blocks(lock, call) ? Waits.block(call) : call.proceed();
-        if (holds(lock) > holdsBefore) {
-            JavaLocks.locked(lock, call.place(), lock.isReadLocked(), waits(call));
-        } else if (holds(lock) < holdsBefore) {
+        int holdsBefore = holdCount(lock);
+        Object stamp = wouldBlock(lock, call) ? Waits.block(call) : call.proceed();
+        if (holdCount(lock) > holdsBefore) {
+            JavaLocks.locked(lock, call.place(), lock.isReadLocked(), waitsWithoutLimit(call));
+        } else if (holdCount(lock) < holdsBefore) {
             JavaLocks.unlocked(lock);
         }
         return stamp;
     }
 
-    private static int holds(StampedLock lock) {
+    /** Whether a call of a stamped lock would wait. */
+    private static boolean wouldBlock(StampedLock lock, GuardedCall call) {
+        String name = call.method().getName();
+        boolean reads = name.startsWith("readLock") || (name.equals("tryReadLock") && call.hasTimeout());
+        if (reads) {
+            return lock.isWriteLocked();
+        }
+        boolean writes = name.startsWith("writeLock") || (name.equals("tryWriteLock") && call.hasTimeout());
+        return writes && (lock.isWriteLocked() || lock.isReadLocked());
+    }
+
+    private static int holdCount(StampedLock lock) {
         return lock.isWriteLocked() ? 1 : lock.getReadLockCount();
     }
 
     /**
      * Whether the call would wait for ever for the lock. A try, even with a timeout, does not, and so cannot deadlock.
      */
-    private static boolean waits(GuardedCall call) {
+    private static boolean waitsWithoutLimit(GuardedCall call) {
         return !call.method().getName().startsWith("try");
     }
 }

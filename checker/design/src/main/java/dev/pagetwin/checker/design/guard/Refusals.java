@@ -26,6 +26,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.BaseStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.objectweb.asm.Handle;
 
 /**
  * The guards for the JDK methods whose effect differs from run to run: random numbers, clocks, threads and input. A
@@ -35,65 +37,81 @@ import java.util.stream.BaseStream;
  */
 final class Refusals {
     // What the design should use instead. Each text completes "the design ... needs".
-    private static final String SEED = "a Random with a fixed seed";
-    private static final String COUNTER = "a counter in place of the clock";
-    private static final String ONE_THREAD = "to do all work in the hook's own thread";
-    private static final String NO_INPUT = "to do without input from another thread or process";
+    private static final String NEEDS_SEED = "a Random with a fixed seed";
+    private static final String NEEDS_COUNTER = "a counter in place of the clock";
+    private static final String NEEDS_ONE_THREAD = "to do all work in the hook's own thread";
+    private static final String NEEDS_NO_INPUT = "to do without input from another thread or process";
 
     /**
      * The classes whose constructor without arguments takes a seed or the time from outside, and what to use instead.
      */
-    static final Map<String, String> CONSTRUCTORS = Map.of(
-            "java/util/Random", SEED,
-            "java/util/SplittableRandom", SEED,
-            "java/security/SecureRandom", SEED,
-            "java/util/Date", COUNTER,
-            "java/util/GregorianCalendar", COUNTER);
+    private static final Map<String, String> REMEDY_BY_CONSTRUCTOR = Map.of(
+            "java/util/Random", NEEDS_SEED,
+            "java/util/SplittableRandom", NEEDS_SEED,
+            "java/security/SecureRandom", NEEDS_SEED,
+            "java/util/Date", NEEDS_COUNTER,
+            "java/util/GregorianCalendar", NEEDS_COUNTER);
 
     /** Each pattern matches a method's name, or its name with the JVM descriptors of its parameters. */
     static final List<CallGuard> GUARDS = List.of(
-            guard(Math.class, "random", SEED),
-            guard(StrictMath.class, "random", SEED),
-            guard(ThreadLocalRandom.class, "current", SEED),
-            guard(SecureRandom.class, "getInstance.*|getSeed|next.*", SEED),
-            guard(RandomGenerator.class, "of|getDefault", SEED),
-            guard(RandomGeneratorFactory.class, "create\\(\\)", SEED),
-            guard(UUID.class, "randomUUID", SEED),
-            guard(Collections.class, "shuffle\\(Ljava/util/List;\\)", SEED),
-            guard(Object.class, "shuffleThis\\(\\)", SEED),
-            guard(System.class, "nanoTime|currentTimeMillis", COUNTER),
-            guard(TemporalAccessor.class, "now\\((Ljava/time/ZoneId;)?\\)", COUNTER),
-            guard(InstantSource.class, "system.*|tick(Millis|Seconds|Minutes)", COUNTER),
-            guard(Calendar.class, "getInstance", COUNTER),
-            guard(Runtime.class, "freeMemory|totalMemory", "allocTagBuffer to tell whether there is memory"),
-            guard(Thread.class, "start|startVirtualThread|ofVirtual|ofPlatform|interrupt", ONE_THREAD),
-            guard(LockSupport.class, "unpark", ONE_THREAD),
-            guard(Executor.class, "execute|submit|invoke.*|schedule.*", ONE_THREAD),
-            guard(CompletionService.class, "submit", ONE_THREAD),
-            guard(CompletionStage.class, "\\w+Async|\\w+Timeout", ONE_THREAD),
-            guard(ForkJoinTask.class, "fork|invokeAll", ONE_THREAD),
-            guard(Timer.class, "schedule.*", ONE_THREAD),
-            guard(BaseStream.class, "parallel", ONE_THREAD),
-            guard(Collection.class, "parallelStream", ONE_THREAD),
-            guard(ProcessBuilder.class, "start", NO_INPUT),
-            guard(Runtime.class, "exec", NO_INPUT),
-            guard(PipedInputStream.class, "read.*", NO_INPUT),
-            guard(ServerSocket.class, "accept", NO_INPUT),
-            guard(Socket.class, "getInputStream", NO_INPUT),
-            guard(Selector.class, "select", NO_INPUT));
+            refuseCalls(Math.class, "random", NEEDS_SEED),
+            refuseCalls(StrictMath.class, "random", NEEDS_SEED),
+            refuseCalls(ThreadLocalRandom.class, "current", NEEDS_SEED),
+            refuseCalls(SecureRandom.class, "getInstance.*|getSeed|next.*", NEEDS_SEED),
+            refuseCalls(RandomGenerator.class, "of|getDefault", NEEDS_SEED),
+            refuseCalls(RandomGeneratorFactory.class, "create\\(\\)", NEEDS_SEED),
+            refuseCalls(UUID.class, "randomUUID", NEEDS_SEED),
+            refuseCalls(Collections.class, "shuffle\\(Ljava/util/List;\\)", NEEDS_SEED),
+            refuseCalls(Object.class, "shuffleThis\\(\\)", NEEDS_SEED),
+            refuseCalls(System.class, "nanoTime|currentTimeMillis", NEEDS_COUNTER),
+            refuseCalls(TemporalAccessor.class, "now\\((Ljava/time/ZoneId;)?\\)", NEEDS_COUNTER),
+            refuseCalls(InstantSource.class, "system.*|tick(Millis|Seconds|Minutes)", NEEDS_COUNTER),
+            refuseCalls(Calendar.class, "getInstance", NEEDS_COUNTER),
+            refuseCalls(Runtime.class, "freeMemory|totalMemory", "allocTagBuffer to tell whether there is memory"),
+            refuseCalls(Thread.class, "start|startVirtualThread|ofVirtual|ofPlatform|interrupt", NEEDS_ONE_THREAD),
+            refuseCalls(LockSupport.class, "unpark", NEEDS_ONE_THREAD),
+            refuseCalls(Executor.class, "execute|submit|invoke.*|schedule.*", NEEDS_ONE_THREAD),
+            refuseCalls(CompletionService.class, "submit", NEEDS_ONE_THREAD),
+            refuseCalls(CompletionStage.class, "\\w+Async|\\w+Timeout", NEEDS_ONE_THREAD),
+            refuseCalls(ForkJoinTask.class, "fork|invokeAll", NEEDS_ONE_THREAD),
+            refuseCalls(Timer.class, "schedule.*", NEEDS_ONE_THREAD),
+            refuseCalls(BaseStream.class, "parallel", NEEDS_ONE_THREAD),
+            refuseCalls(Collection.class, "parallelStream", NEEDS_ONE_THREAD),
+            refuseCalls(ProcessBuilder.class, "start", NEEDS_NO_INPUT),
+            refuseCalls(Runtime.class, "exec", NEEDS_NO_INPUT),
+            refuseCalls(PipedInputStream.class, "read.*", NEEDS_NO_INPUT),
+            refuseCalls(ServerSocket.class, "accept", NEEDS_NO_INPUT),
+            refuseCalls(Socket.class, "getInputStream", NEEDS_NO_INPUT),
+            refuseCalls(Selector.class, "select", NEEDS_NO_INPUT));
 
     /** The message for a use of {@code System.in}. */
-    static final String STANDARD_INPUT = message("System.in", NO_INPUT);
+    static final String STANDARD_INPUT = message("System.in", NEEDS_NO_INPUT);
 
     private Refusals() {}
 
-    private static CallGuard guard(Class<?> type, String methods, String needed) {
+    private static CallGuard refuseCalls(Class<?> type, String methods, String needed) {
         return new CallGuard(type, methods, call -> {
             throw refuse(message(call.name() + "()", needed));
         });
     }
 
-    static String message(String used, String needed) {
+    /**
+     * Returns the error message for a nondeterministic constructor, such as {@code new Random()}, and otherwise null.
+     */
+    static @Nullable String messageForConstructor(Handle method) {
+        String owner = method.getOwner();
+        String remedy = REMEDY_BY_CONSTRUCTOR.get(owner);
+        // Only the constructor without arguments is refused. With a seed, for example, Random is deterministic.
+        boolean isNoArgConstructor =
+                method.getName().equals("<init>") && method.getDesc().equals("()V");
+        if (remedy == null || !isNoArgConstructor) {
+            return null;
+        }
+        String simpleName = owner.substring(owner.lastIndexOf('/') + 1);
+        return message("new " + simpleName + "()", remedy);
+    }
+
+    private static String message(String used, String needed) {
         return "the design is not deterministic: it uses " + used + ", and needs " + needed;
     }
 

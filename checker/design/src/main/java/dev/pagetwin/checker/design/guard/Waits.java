@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.design.guard;
 
-import dev.pagetwin.checker.model.guard.CodeOrigin;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import java.lang.ref.ReferenceQueue;
 import java.time.Duration;
@@ -18,10 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TransferQueue;
 import java.util.concurrent.locks.AbstractQueuedSynchronizer;
 import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.concurrent.locks.StampedLock;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -46,17 +42,8 @@ final class Waits {
     /** What a pause takes from the hang detector's budget, so that an endless loop of pauses is detected soon. */
     private static final int PAUSE_COST = 100;
 
-    /**
-     * A lock in a static field counts as abandoned after this many idle samples. A sample is idle if the lock is held
-     * although no thread is running the design's code. One idle sample is not enough, since the design's code may start
-     * or end between the check of the lock and the check of the threads.
-     */
-    private static final int IDLE_SAMPLES_UNTIL_ABANDONED = 100;
-
-    private static final int SAMPLE_MILLIS = 10;
-
-    /** {@code call.count()} is the call's int argument, such as a number of permits or a phase. */
-    static final List<CallGuard> GUARDS = List.of(
+    /** Semaphores, latches and barriers. */
+    private static final List<CallGuard> SYNCHRONIZERS = List.of(
             blocksUnless(
                     Semaphore.class,
                     "acquire.*|tryAcquire\\(I?J.*",
@@ -69,30 +56,40 @@ final class Waits {
             blocksUnless(
                     Phaser.class,
                     "awaitAdvance.*",
-                    (phaser, call) -> phaser.isTerminated() || phaser.getPhase() != call.count()),
+                    (phaser, call) -> phaser.isTerminated() || phaser.getPhase() != call.count()));
+
+    private static final List<CallGuard> QUEUES_AND_FUTURES = List.of(
             blocksUnless(BlockingQueue.class, "take.*|poll\\w*\\(J.*", (queue, call) -> !queue.isEmpty()),
             blocksUnless(
                     BlockingQueue.class, "put.*|offer.*TimeUnit.*", (queue, call) -> queue.remainingCapacity() > 0),
             blocksUnless(Future.class, "get|join|quietlyJoin", (future, call) -> future.isDone()),
-            blocksUnless(ExecutorService.class, "awaitTermination", (executor, call) -> executor.isTerminated()),
+            blocksUnless(ExecutorService.class, "awaitTermination", (executor, call) -> executor.isTerminated()));
+
+    /** The methods that only another thread could make return. */
+    private static final List<CallGuard> ALWAYS_BLOCKING = List.of(
             new CallGuard(TransferQueue.class, "transfer|tryTransfer.*TimeUnit.*", Waits::block),
             new CallGuard(CompletionService.class, "take|poll\\(J.*", Waits::block),
             new CallGuard(Exchanger.class, "exchange", Waits::block),
             new CallGuard(Condition.class, "await|awaitUninterruptibly|awaitUntil", Waits::block),
-            new CallGuard(LockSupport.class, "park|parkUntil", Waits::block),
+            new CallGuard(LockSupport.class, "park|parkUntil", Waits::block));
+
+    private static final List<CallGuard> SLEEPS = List.of(
             new CallGuard(Condition.class, "awaitNanos", call -> sleep(call, TimeUnit.NANOSECONDS)),
             new CallGuard(LockSupport.class, "parkNanos", call -> sleep(call, TimeUnit.NANOSECONDS)),
             new CallGuard(Thread.class, "sleep", call -> sleep(call, TimeUnit.MILLISECONDS)),
-            new CallGuard(TimeUnit.class, "sleep|timedWait|timedJoin", call -> sleep(call, (TimeUnit) call.receiver())),
             new CallGuard(
-                    Thread.class,
-                    "join",
-                    call -> ((Thread) call.receiver()).isAlive() ? waitMillis(call) : call.proceed()),
-            new CallGuard(
-                    Object.class,
-                    "wait",
-                    call -> Thread.holdsLock(call.receiver()) ? waitMillis(call) : call.proceed()),
+                    TimeUnit.class, "sleep|timedWait|timedJoin", call -> sleep(call, (TimeUnit) call.receiver())));
+
+    /** The methods with an optional timeout in milliseconds. */
+    private static final List<CallGuard> MILLISECOND_WAITS = List.of(
+            new CallGuard(Thread.class, "join", Waits::joinThread),
+            new CallGuard(Object.class, "wait", Waits::waitOnMonitor),
             new CallGuard(ReferenceQueue.class, "remove", Waits::waitMillis));
+
+    static final List<CallGuard> GUARDS = Stream.of(
+                    SYNCHRONIZERS, QUEUES_AND_FUTURES, ALWAYS_BLOCKING, SLEEPS, MILLISECOND_WAITS)
+            .flatMap(List::stream)
+            .toList();
 
     private Waits() {}
 
@@ -107,17 +104,6 @@ final class Waits {
                 type, methods, call -> ready.test(type.cast(call.receiver()), call) ? call.proceed() : block(call));
     }
 
-    /** Whether a call of a stamped lock would wait. */
-    static boolean blocks(StampedLock lock, GuardedCall call) {
-        String name = call.method().getName();
-        boolean reads = name.startsWith("readLock") || (name.equals("tryReadLock") && call.hasTimeout());
-        if (reads) {
-            return lock.isWriteLocked();
-        }
-        boolean writes = name.startsWith("writeLock") || (name.equals("tryWriteLock") && call.hasTimeout());
-        return writes && (lock.isWriteLocked() || lock.isReadLocked());
-    }
-
     /** Handles a call that would block: reports a hang, or lets the call time out at once if it has a timeout. */
     static @Nullable Object block(GuardedCall call) throws Throwable {
         if (!call.hasTimeout()) {
@@ -125,6 +111,16 @@ final class Waits {
         }
         pause(call.timeoutSeconds());
         return call.withZeroTimeout().proceed();
+    }
+
+    private static @Nullable Object joinThread(GuardedCall call) throws Throwable {
+        Thread thread = (Thread) call.receiver();
+        return thread.isAlive() ? waitMillis(call) : call.proceed();
+    }
+
+    private static @Nullable Object waitOnMonitor(GuardedCall call) throws Throwable {
+        // Without the monitor, the real call throws at once.
+        return Thread.holdsLock(call.receiver()) ? waitMillis(call) : call.proceed();
     }
 
     /** Handles a wait such as {@code Object.wait}, for which no timeout or a timeout of zero means for ever. */
@@ -166,43 +162,5 @@ final class Waits {
                 : synchronizer.tryAcquireNanos(call.count(), /* nanosTimeout= */ 0);
         // The guarded methods are void, so success returns null.
         return acquired ? null : block(call);
-    }
-
-    /** Takes a {@link Lock}, and returns whether that succeeded. */
-    static @Nullable Object lock(GuardedCall call) throws Throwable {
-        Lock lock = (Lock) call.receiver();
-        boolean onlyTries = call.method().getName().equals("tryLock") && !call.hasTimeout();
-        boolean acquired = onlyTries ? Boolean.TRUE.equals(call.proceed()) : lock.tryLock();
-        if (!acquired && lock instanceof ReentrantLock) {
-            waitForOtherRun(lock);
-            return true;
-        }
-        if (acquired || onlyTries) {
-            return acquired;
-        }
-        return block(call);
-    }
-
-    /**
-     * Really waits for a reentrant lock. A reentrant lock is unavailable only if another thread holds it. That means
-     * that the lock is in a static field, and that a parallel run of the search is using it. {@link #runsHook} names
-     * this method in a string.
-     */
-    private static void waitForOtherRun(Lock lock) throws InterruptedException {
-        int idleSamples = 0;
-        while (!lock.tryLock(SAMPLE_MILLIS, TimeUnit.MILLISECONDS)) {
-            if (Thread.getAllStackTraces().values().stream().noneMatch(Waits::runsHook)) {
-                idleSamples++;
-            }
-            if (idleSamples == IDLE_SAMPLES_UNTIL_ABANDONED) {
-                throw Refusals.refuse("another run has left a static lock held; keep all state in instance fields");
-            }
-        }
-    }
-
-    /** Whether a thread with this stack is running the user's code, and is not itself waiting for a static lock. */
-    private static boolean runsHook(StackTraceElement[] stack) {
-        return Stream.of(stack).anyMatch(CodeOrigin::isInDesign)
-                && Stream.of(stack).noneMatch(frame -> frame.getMethodName().equals("waitForOtherRun"));
     }
 }

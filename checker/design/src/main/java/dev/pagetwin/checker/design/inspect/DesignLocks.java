@@ -2,6 +2,7 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.design.guard.JavaLocks;
 import dev.pagetwin.checker.design.guard.JavaLocks.Key;
+import dev.pagetwin.checker.design.inspect.copy.ReadWriteLocks;
 import dev.pagetwin.checker.design.inspect.graph.JdkInternals;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.guard.LockOrderWords;
@@ -39,7 +40,7 @@ final class DesignLocks {
     DesignLocks(Object design, List<Class<?>> classes) {
         this.design = design;
         this.classes = classes;
-        this.locks = new JavaLocks(this::name, this::wholeLock);
+        this.locks = new JavaLocks(this::describe, this::wholeLock);
     }
 
     JavaLocks locks() {
@@ -65,26 +66,26 @@ final class DesignLocks {
         });
     }
 
-    private String name(Key lock) {
-        String path = paths().get(lock);
+    private String describe(Key lock) {
+        String path = findLockPaths().get(lock);
         return path == null ? "a lock of type " + lock.object().getClass().getSimpleName() : path;
     }
 
     /** The path of each object that the design refers to, as a lock and as a monitor. */
-    private Map<Key, String> paths() {
+    private Map<Key, String> findLockPaths() {
         Map<Key, String> paths = new HashMap<>();
-        add(paths, "this", design);
+        addPath(paths, "this", design);
         List<Field> fields = new ArrayList<>(ReflectedClasses.fields(design.getClass()));
         for (Class<?> type : classes) {
-            add(paths, type.getSimpleName() + ".class", type);
-            fields.addAll(StaticState.fields(type));
+            addPath(paths, type.getSimpleName() + ".class", type);
+            fields.addAll(ReflectedClasses.staticFields(type));
         }
-        fields.forEach(field -> FieldPaths.walk(design, field, (path, object) -> add(paths, path, object)));
+        fields.forEach(field -> FieldPaths.walk(design, field, (path, object) -> addPath(paths, path, object)));
         return paths;
     }
 
     /** Records the first path to an object. Returns true, so that the walk goes on into the object. */
-    private boolean add(Map<Key, String> paths, String path, Object object) {
+    private boolean addPath(Map<Key, String> paths, String path, Object object) {
         paths.putIfAbsent(new Key(wholeLock(object), /* monitor= */ false), path);
         paths.putIfAbsent(new Key(object, /* monitor= */ true), path);
         return true;
@@ -95,10 +96,10 @@ final class DesignLocks {
      * to a lock, the orders of that lock are dropped.
      */
     long[] save(long[] words) {
-        Map<Key, String> paths = locks.rules().orders().isEmpty() ? Map.of() : paths();
+        Map<Key, String> paths = locks.rules().orders().isEmpty() ? Map.of() : findLockPaths();
         return LockOrderWords.append(words, locks.rules(), lock -> {
             String path = paths.get(lock);
-            return path == null ? null : Long.valueOf(id((Key) lock, path));
+            return path == null ? null : Long.valueOf(savedId((Key) lock, path));
         });
     }
 
@@ -116,7 +117,7 @@ final class DesignLocks {
      */
     private Object lockOf(long id, Map<Long, Key> byId) {
         if (byId.isEmpty()) {
-            paths().forEach((lock, path) -> byId.put(id(lock, path), lock));
+            findLockPaths().forEach((lock, path) -> byId.put(savedId(lock, path), lock));
         }
         // If the design has its own load method, that method may not have restored the lock. A dummy then stands for
         // it.
@@ -124,7 +125,7 @@ final class DesignLocks {
     }
 
     /** The id of a lock in a saved state: a hash of its path, and of whether it is a monitor. */
-    private static long id(Key lock, String path) {
+    private static long savedId(Key lock, String path) {
         long hash = Boolean.hashCode(lock.monitor());
         for (char letter : path.toCharArray()) {
             hash = hash * HASH_MULTIPLIER + letter;

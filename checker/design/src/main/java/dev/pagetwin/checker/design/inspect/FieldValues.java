@@ -44,8 +44,7 @@ public final class FieldValues {
 
     /** Records one object. Returns whether the walk must go on into its parts. */
     private boolean add(String path, Object object) {
-        boolean isSetMember = path.endsWith("}");
-        if (isSetMember) {
+        if (FieldPaths.isSetMember(path)) {
             values.put(path, "present");
         } else if (ObjectText.isPrimitiveArray(object)) {
             int length = Array.getLength(object);

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.design.guard.JavaLocks;
+import dev.pagetwin.checker.design.inspect.copy.FieldCopier;
 import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
@@ -148,7 +149,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
 
     private FieldCopier copier() {
         if (copier == null) {
-            if (!design.canSave() && !ExactKryo.hasOnlyReadableFields(design.getClass())) {
+            if (!design.canSave() && !ReflectedClasses.hasOnlyReadableFields(design.getClass())) {
                 throw new Unsupported(design.getClass().getName()
                         + ": cannot copy a superclass from the JDK; implement canSave, save and load");
             }

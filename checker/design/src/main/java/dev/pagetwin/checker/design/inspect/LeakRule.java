@@ -61,7 +61,7 @@ record LeakRule(
             });
             if (!exceeded.isEmpty()) {
                 // Name the leaked entries, as in "saved[3], saved[7]".
-                report.accept(FieldPaths.entriesAt(design, field, exceeded));
+                report.accept(LeakedObjectNames.describe(design, field, exceeded));
             }
         }
     }

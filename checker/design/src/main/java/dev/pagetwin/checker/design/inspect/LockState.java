@@ -29,7 +29,7 @@ final class LockState {
         List<Object> objects = new ArrayList<>(classes);
         objects.add(design);
         List<Field> fields = new ArrayList<>(ReflectedClasses.fields(design.getClass()));
-        classes.forEach(type -> fields.addAll(StaticState.fields(type)));
+        classes.forEach(type -> fields.addAll(ReflectedClasses.staticFields(type)));
         fields.forEach(field -> ObjectGraph.walk(design, field, (place, object) -> objects.add(object)));
         long hash = 0;
         for (Object object : objects) {

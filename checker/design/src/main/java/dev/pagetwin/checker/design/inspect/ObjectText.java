@@ -7,6 +7,7 @@ import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.guard.CodeOrigin;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
 import java.lang.reflect.Array;
+import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -49,20 +50,21 @@ public final class ObjectText {
             return elements(object, 0, Array.getLength(object));
         }
         if (isValue(object)) {
-            return value(object);
+            return formatValue(object);
         }
         List<String> parts = new ArrayList<>();
         if (depth > 0 && hasFields(object)) {
-            ReflectedClasses.fields(object.getClass())
-                    .forEach(
-                            field -> parts.add(field.getName() + "=" + of(ReflectedClasses.read(field, object), depth - 1)));
+            for (Field field : ReflectedClasses.fields(object.getClass())) {
+                Object value = ReflectedClasses.read(field, object);
+                parts.add(field.getName() + "=" + of(value, depth - 1));
+            }
         } else if (depth > 0 && object instanceof List<?> list) {
             list.forEach(element -> parts.add(of(element, depth - 1)));
         }
         return typeName(object) + (parts.isEmpty() ? "" : "(" + Phrases.first(PARTS_SHOWN, parts) + ")");
     }
 
-    private static String value(Object value) {
+    private static String formatValue(Object value) {
         if (value instanceof Enum<?> constant) {
             return constant.name();
         }
@@ -119,12 +121,12 @@ public final class ObjectText {
         while (base != null && CodeOrigin.isInDesign(base)) {
             base = base.getSuperclass();
         }
-        boolean userWritten = base == null || base == Object.class || Modifier.isAbstract(base.getModifiers());
-        boolean container = object instanceof Map
+        boolean isWrittenFromScratch = base == null || base == Object.class || Modifier.isAbstract(base.getModifiers());
+        boolean isContainer = object instanceof Map
                 || object instanceof Collection
                 || object instanceof RichIterable
                 || object instanceof PrimitiveIterable;
-        return (userWritten || !container)
+        return (isWrittenFromScratch || !isContainer)
                 && !ObjectGraph.isOutsideDesignState(object, /* design= */ null)
                 && !ReflectedClasses.fields(object.getClass()).isEmpty();
     }

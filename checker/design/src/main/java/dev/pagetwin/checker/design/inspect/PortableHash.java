@@ -38,38 +38,39 @@ final class PortableHash {
      */
     static long of(@Nullable Object start) {
         Set<Object> seen = ObjectGraph.identitySet();
-        Map<Object, Long> level = new IdentityHashMap<>();
-        long[] sum = {visit(start, 0, level)};
-        while (!level.isEmpty()) {
-            Map<Object, Long> next = new IdentityHashMap<>();
-            level.forEach((parent, path) -> {
+        Map<Object, Long> pathHashes = new IdentityHashMap<>();
+        // An array of one element, since the lambda cannot assign a local variable.
+        long[] sum = {enqueue(start, /* pathHash= */ 0, pathHashes)};
+        while (!pathHashes.isEmpty()) {
+            Map<Object, Long> nextPathHashes = new IdentityHashMap<>();
+            pathHashes.forEach((parent, pathHash) -> {
                 if (seen.add(parent)) {
-                    children(parent, (child, label) -> sum[0] += visit(child, mix(path, label), next));
+                    forEachChild(parent, (child, label) -> sum[0] += enqueue(child, mix(pathHash, label), nextPathHashes));
                 }
             });
-            level = next;
+            pathHashes = nextPathHashes;
         }
         return sum[0];
     }
 
     /** Queues an object for the next depth, and returns its contribution to the sum. */
-    private static long visit(@Nullable Object object, long path, Map<Object, Long> level) {
+    private static long enqueue(@Nullable Object object, long pathHash, Map<Object, Long> pathHashes) {
         if (object == null || Loggers.isLogger(object.getClass())) {
             return 0;
         }
-        level.merge(object, path, Long::sum);
-        return mix(path, shallow(object));
+        pathHashes.merge(object, pathHash, Long::sum);
+        return mix(pathHash, shallow(object));
     }
 
     /**
      * Visits each child with a number that identifies the edge to it: its position or, in an unordered table, the hash
      * of its key.
      */
-    private static void children(Object parent, ObjLongConsumer<@Nullable Object> visitor) {
+    private static void forEachChild(Object parent, ObjLongConsumer<@Nullable Object> visitor) {
         boolean ordered = parent instanceof LinkedHashMap || parent instanceof LinkedHashSet;
         if (!ordered && (parent instanceof Map || parent instanceof Set)) {
             for (TableEntry entry : TableEntry.of(parent)) {
-                long label = ObjectHash.deep(entry.key(), null);
+                long label = ObjectHash.deep(entry.key(), /* design= */ null);
                 visitor.accept(entry.key(), label);
                 visitor.accept(entry.value(), ~label);
             }
@@ -89,7 +90,8 @@ final class PortableHash {
         boolean isHolder = object instanceof AtomicReference
                 || object instanceof AtomicReferenceArray
                 || object instanceof Optional;
-        if (ReflectedClasses.isJdk(type) && DirectReferences.mayHideReferences(object) && !type.isHidden() && !isHolder) {
+        boolean isOpaqueJdkObject = ReflectedClasses.isJdk(type) && DirectReferences.mayHideReferences(object);
+        if (isOpaqueJdkObject && !type.isHidden() && !isHolder) {
             // The fields of a Duration or a Pattern cannot be read, but are printed.
             text += object.toString().replaceAll(IDENTITY_HASH, "");
         }

@@ -30,37 +30,49 @@ final class PropertyMethods {
 
     /** @throws BadInput if a method has a wrong signature, or a name that is taken or unfit for a counterexample */
     PropertyMethods(Class<?> design, Class<? extends Annotation> annotation) {
+        for (Method method : findAnnotated(design, annotation)) {
+            String name = Character.toUpperCase(method.getName().charAt(0))
+                    + method.getName().substring(1);
+            String errorPrefix =
+                    design.getName() + "." + method.getName() + ": found @" + annotation.getSimpleName() + " on ";
+            if (!hasPropertySignature(method)) {
+                throw new BadInput(errorPrefix
+                        + "another signature, expected a boolean method without arguments or with a Machine");
+            }
+            // Subclasses come first, so an earlier method of the same name is fine if it overrides the current method.
+            Method earlier = methods.putIfAbsent(name, method);
+            boolean clashes = earlier != null && !overrides(earlier, method);
+            if (!VALID_NAME.matcher(name).matches() || isBuiltIn(name) || clashes) {
+                throw new BadInput(errorPrefix
+                        + "this name, expected one of up to 60 letters and digits that no other property has");
+            }
+            method.setAccessible(true);
+        }
+    }
+
+    /** The annotated methods of a class and its supertypes, including private methods. */
+    private static List<Method> findAnnotated(Class<?> design, Class<? extends Annotation> annotation) {
         // getMethods adds the default methods of interfaces.
         List<Method> candidates = new ArrayList<>(List.of(design.getMethods()));
         for (Class<?> type = design; type != null; type = type.getSuperclass()) {
             candidates.addAll(List.of(type.getDeclaredMethods()));
         }
-        List<Method> annotated = candidates.stream()
+        return candidates.stream()
                 .distinct()
                 .filter(method -> method.isAnnotationPresent(annotation) && !method.isBridge())
                 .toList();
-        for (Method method : annotated) {
-            String name = Character.toUpperCase(method.getName().charAt(0))
-                    + method.getName().substring(1);
-            String where =
-                    design.getName() + "." + method.getName() + ": found @" + annotation.getSimpleName() + " on ";
-            List<Class<?>> parameters = List.of(method.getParameterTypes());
-            boolean hasValidParameters = parameters.isEmpty() || parameters.equals(List.of(Machine.class));
-            if (method.getReturnType() != boolean.class || !hasValidParameters) {
-                throw new BadInput(
-                        where + "another signature, expected a boolean method without arguments or with a Machine");
-            }
-            // Subclasses come first, so an earlier method of the same name is fine if it overrides the current method.
-            // It does not if the parameters differ, or if the current method is private.
-            Method earlier = methods.putIfAbsent(name, method);
-            boolean clashes = earlier != null
-                    && (earlier.getParameterCount() != parameters.size() || Modifier.isPrivate(method.getModifiers()));
-            if (!VALID_NAME.matcher(name).matches() || isBuiltIn(name) || clashes) {
-                throw new BadInput(
-                        where + "this name, expected one of up to 60 letters and digits that no other property has");
-            }
-            method.setAccessible(true);
-        }
+    }
+
+    private static boolean hasPropertySignature(Method method) {
+        List<Class<?>> parameters = List.of(method.getParameterTypes());
+        boolean hasValidParameters = parameters.isEmpty() || parameters.equals(List.of(Machine.class));
+        return method.getReturnType() == boolean.class && hasValidParameters;
+    }
+
+    /** Whether a property of a subclass overrides a superclass's property of the same name. */
+    private static boolean overrides(Method inSubclass, Method inSuperclass) {
+        return inSubclass.getParameterCount() == inSuperclass.getParameterCount()
+                && !Modifier.isPrivate(inSuperclass.getModifiers());
     }
 
     private static boolean isBuiltIn(String name) {

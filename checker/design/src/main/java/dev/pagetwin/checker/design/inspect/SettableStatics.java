@@ -75,7 +75,7 @@ final class SettableStatics {
         // The static initialiser gets a new budget of work, so that an endless loop in it is detected.
         HangDetector.resetBudget();
         List<Field> fields =
-                new ArrayList<>(StaticState.fields(Class.forName(type.getName(), /* initialize= */ true, fresh)));
+                new ArrayList<>(ReflectedClasses.staticFields(Class.forName(type.getName(), /* initialize= */ true, fresh)));
         fields.addAll(collectStaticFields(type.getSuperclass(), fresh));
         for (Class<?> implemented : type.getInterfaces()) {
             fields.addAll(collectStaticFields(implemented, fresh));
@@ -134,7 +134,7 @@ final class SettableStatics {
         boolean isContainer =
                 type.isArray() || Map.class.isAssignableFrom(type) || Iterable.class.isAssignableFrom(type);
         return !isContainer
-                && ExactKryo.hasOnlyReadableFields(type)
+                && ReflectedClasses.hasOnlyReadableFields(type)
                 && ReflectedClasses.fields(type).stream().allMatch(SettableStatics::isFinal);
     }
 

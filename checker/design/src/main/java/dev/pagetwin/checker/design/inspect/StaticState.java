@@ -5,19 +5,15 @@ import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ObjectHash;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.ConcurrentModificationException;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.StampedLock;
-import java.util.stream.Stream;
 
 /** Refuses a design whose static fields change. Every run and every explored state would share them. Thread-safe. */
 final class StaticState {
@@ -30,31 +26,17 @@ final class StaticState {
         this.loadedClasses = loadedClasses;
     }
 
-    /**
-     * The static fields that the author of a class wrote. Those of the compiler and of coverage tools are synthetic.
-     */
-    static List<Field> fields(Class<?> type) {
-        return ReflectedClasses.isJdk(type)
-                ? List.of()
-                : Stream.of(type.getDeclaredFields())
-                        .filter(field -> Modifier.isStatic(field.getModifiers())
-                                && !field.isSynthetic()
-                                && field.trySetAccessible())
-                        .sorted(Comparator.comparing(Field::getName))
-                        .toList();
-    }
-
     /** @throws Unsupported if a static field has changed since its class was first seen */
     synchronized void check() {
         for (Class<?> type : loadedClasses) {
             if (watchedClasses.add(type)) {
-                fields(type).forEach(StaticState::refuseSharedLocks);
-                fields(type).forEach(field -> initialHashes.put(field, hash(field)));
+                ReflectedClasses.staticFields(type).forEach(StaticState::refuseSharedLocks);
+                ReflectedClasses.staticFields(type).forEach(field -> initialHashes.put(field, hash(field)));
             }
         }
         initialHashes.forEach((field, initial) -> {
             if (hash(field) != initial) {
-                throw changed(field);
+                throw changeError(field);
             }
         });
     }
@@ -66,20 +48,20 @@ final class StaticState {
     private static void refuseSharedLocks(Field field) {
         ObjectGraph.walk(field.getDeclaringClass(), field, (place, object) -> {
             if (object instanceof Semaphore || object instanceof ReadWriteLock || object instanceof StampedLock) {
-                throw changed(field);
+                throw changeError(field);
             }
         });
     }
 
     private static long hash(Field field) {
         try {
-            return ObjectHash.deep(ReflectedClasses.read(field, field.getDeclaringClass()), null);
+            return ObjectHash.deep(ReflectedClasses.read(field, field.getDeclaringClass()), /* design= */ null);
         } catch (ConcurrentModificationException e) {
-            throw changed(field);
+            throw changeError(field);
         }
     }
 
-    private static Unsupported changed(Field field) {
+    private static Unsupported changeError(Field field) {
         return new Unsupported(field.getDeclaringClass().getName() + "." + field.getName()
                 + ": this static field changes; keep all state in instance fields, since each run has its own design");
     }

@@ -152,8 +152,21 @@ public final class TestStatics {
      * cannot tell two lambdas of the same class apart, so no comparison would show the replacement.
      */
     private static void refuseReplaceableLambda(Field field) {
-        // Collect the values that a test could replace: the field's own value unless the field is final, the contents
-        // of mutable containers, and the values of non-final fields in the user's objects.
+        // The class of a lambda is a hidden class.
+        boolean hasLambda = replaceableValues(field).stream()
+                .anyMatch(value -> value != null && value.getClass().isHidden());
+        if (ReflectedClasses.isUserClass(field.getDeclaringClass()) && hasLambda) {
+            throw refusal(
+                    field,
+                    "the test may have replaced this static lambda, which is not in a final field or an immutable collection");
+        }
+    }
+
+    /**
+     * The values below a static field that a test could replace: the field's own value unless the field is final, the
+     * contents of mutable containers, and the values of non-final fields in the user's objects.
+     */
+    private static List<@Nullable Object> replaceableValues(Field field) {
         List<@Nullable Object> replaceable = new ArrayList<>();
         if (!isFinal(field)) {
             replaceable.add(read(field));
@@ -172,14 +185,7 @@ public final class TestStatics {
                         .forEach(part -> replaceable.add(ReflectedClasses.read(part, object)));
             }
         });
-        // The class of a lambda is a hidden class.
-        boolean hasLambda = replaceable.stream()
-                .anyMatch(value -> value != null && value.getClass().isHidden());
-        if (ReflectedClasses.isUserClass(field.getDeclaringClass()) && hasLambda) {
-            throw refusal(
-                    field,
-                    "the test may have replaced this static lambda, which is not in a final field or an immutable collection");
-        }
+        return replaceable;
     }
 
     private static boolean isMutableContainer(Object object) {

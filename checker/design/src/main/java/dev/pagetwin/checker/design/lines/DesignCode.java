@@ -126,7 +126,7 @@ final class DesignCode {
         if (!methods.add(method)) {
             return;
         }
-        for (DesignMethod.Callee callee : method.callees(method.instructions())) {
+        for (DesignMethod.Callee callee : method.allCallees()) {
             if (callee.signature().startsWith("<init>") && !method.isSuperConstructor(callee)) {
                 instantiate(callee.owner());
             }

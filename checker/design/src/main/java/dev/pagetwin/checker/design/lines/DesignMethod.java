@@ -33,7 +33,17 @@ record DesignMethod(ClassNode owner, MethodNode code) {
      *
      * @param deferred whether the instruction only makes a lambda or a method reference of it
      */
-    record Callee(String owner, String signature, boolean virtual, boolean deferred) {}
+    record Callee(String owner, String signature, boolean virtual, boolean deferred) {
+        static Callee ofCall(MethodInsnNode call) {
+            boolean virtual = call.getOpcode() == Opcodes.INVOKEVIRTUAL || call.getOpcode() == Opcodes.INVOKEINTERFACE;
+            return new Callee(call.owner, call.name + call.desc, virtual, /* deferred= */ false);
+        }
+
+        static Callee ofLambdaBody(Handle body) {
+            boolean virtual = body.getTag() == Opcodes.H_INVOKEVIRTUAL || body.getTag() == Opcodes.H_INVOKEINTERFACE;
+            return new Callee(body.getOwner(), body.getName() + body.getDesc(), virtual, /* deferred= */ true);
+        }
+    }
 
     String signature() {
         return code.name + code.desc;
@@ -81,7 +91,7 @@ record DesignMethod(ClassNode owner, MethodNode code) {
      * The instructions that a passing test can run. This leaves out the code that creates and throws an
      * {@code AssertionError}.
      */
-    List<AbstractInsnNode> passingInstructions() {
+    private List<AbstractInsnNode> passingInstructions() {
         List<AbstractInsnNode> passing = new ArrayList<>();
         boolean inFailedAssertion = false;
         for (AbstractInsnNode instruction : code.instructions) {
@@ -115,26 +125,28 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return lines;
     }
 
-    /**
-     * The methods that the given instructions call, or turn into lambdas. A read of a static field counts as a call of
-     * its class's static initialiser.
-     */
-    List<Callee> callees(List<AbstractInsnNode> instructions) {
+    /** The methods that this method calls, or turns into lambdas. */
+    List<Callee> allCallees() {
+        return calleesOf(instructions());
+    }
+
+    /** The callees, apart from those that only build the message of a failed assertion. */
+    List<Callee> calleesInPassingTest() {
+        return calleesOf(passingInstructions());
+    }
+
+    private static List<Callee> calleesOf(List<AbstractInsnNode> instructions) {
         List<Callee> callees = new ArrayList<>();
         for (AbstractInsnNode instruction : instructions) {
             if (instruction instanceof MethodInsnNode call) {
-                boolean virtual =
-                        call.getOpcode() == Opcodes.INVOKEVIRTUAL || call.getOpcode() == Opcodes.INVOKEINTERFACE;
-                callees.add(new Callee(call.owner, call.name + call.desc, virtual, /* deferred= */ false));
+                callees.add(Callee.ofCall(call));
             } else if (instruction instanceof FieldInsnNode field && field.getOpcode() == Opcodes.GETSTATIC) {
+                // A read of a static field may run the static initialiser of its class.
                 callees.add(new Callee(field.owner, STATIC_INITIALISER, /* virtual= */ false, /* deferred= */ false));
             } else if (instruction instanceof InvokeDynamicInsnNode lambda) {
                 for (Object argument : lambda.bsmArgs) {
                     if (argument instanceof Handle body) {
-                        boolean virtual =
-                                body.getTag() == Opcodes.H_INVOKEVIRTUAL || body.getTag() == Opcodes.H_INVOKEINTERFACE;
-                        callees.add(new Callee(
-                                body.getOwner(), body.getName() + body.getDesc(), virtual, /* deferred= */ true));
+                        callees.add(Callee.ofLambdaBody(body));
                     }
                 }
             }

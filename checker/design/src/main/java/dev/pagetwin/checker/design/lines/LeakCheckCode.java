@@ -45,7 +45,7 @@ public record LeakCheckCode(boolean canReport, Set<String> fieldsRead) {
                         fieldsRead.add(field.name);
                     }
                 }
-                method.callees(method.instructions()).stream()
+                method.allCallees().stream()
                         .flatMap(code::targets)
                         .forEach(pending::add);
             }

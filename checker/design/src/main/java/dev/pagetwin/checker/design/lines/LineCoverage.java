@@ -57,7 +57,7 @@ public final class LineCoverage {
     private final Set<DesignMethod> testable = new HashSet<>();
 
     /** The name and descriptor of each method that the design's code calls. */
-    private final Set<String> called = new HashSet<>();
+    private final Set<String> calledSignatures = new HashSet<>();
 
     /** Messages about class files that could not be read or instrumented. */
     private final List<String> problems = new ArrayList<>();
@@ -78,9 +78,9 @@ public final class LineCoverage {
             return;
         }
         testable.addAll(TestableMethods.of(design, code));
-        code.methods()
-                .forEach(method ->
-                        method.callees(method.instructions()).forEach(callee -> called.add(callee.signature())));
+        for (DesignMethod method : code.methods()) {
+            method.allCallees().forEach(callee -> calledSignatures.add(callee.signature()));
+        }
         code.classes().forEach(this::instrument);
     }
 
@@ -138,7 +138,7 @@ public final class LineCoverage {
      * code could not be read, the answer is true.
      */
     public synchronized boolean mayCall(String signature) {
-        return called.stream().anyMatch(Pattern.compile(signature).asMatchPredicate()) || !problems.isEmpty();
+        return calledSignatures.stream().anyMatch(Pattern.compile(signature).asMatchPredicate()) || !problems.isEmpty();
     }
 
     /** Forgets what has run so far, because its results were not checked. */

@@ -36,11 +36,11 @@ final class LineNotes {
     private final ExecutionDataStore probes;
 
     /** Every line that is expected to run, with its method. */
-    private final Map<FileLine, SourceMethod> lines =
+    private final Map<FileLine, SourceMethod> methodByLine =
             new TreeMap<>(Comparator.comparing(FileLine::file).thenComparingInt(FileLine::number));
 
-    private final Set<FileLine> ran = new HashSet<>();
-    private final Set<String> withoutLineNumbers = new TreeSet<>();
+    private final Set<FileLine> linesThatRan = new HashSet<>();
+    private final Set<String> classesWithoutLineNumbers = new TreeSet<>();
 
     LineNotes(Set<DesignMethod> testable, ExecutionDataStore probes) {
         this.testable = testable;
@@ -65,52 +65,56 @@ final class LineNotes {
             // JaCoCo leaves out what the compiler has generated.
             IMethodCoverage coverage = bySignature.get(method.signature());
             if (coverage != null && testable.contains(method)) {
-                add(method, coverage);
+                addMethod(method, coverage);
             }
         }
     }
 
-    private void add(DesignMethod method, IMethodCoverage coverage) {
+    private void addMethod(DesignMethod method, IMethodCoverage coverage) {
         if (coverage.getFirstLine() == IMethodCoverage.UNKNOWN_LINE) {
-            withoutLineNumbers.add(method.owner().name.replace('/', '.'));
+            classesWithoutLineNumbers.add(method.owner().name.replace('/', '.'));
         }
         for (int number : method.lines()) {
             ICounter instructions = coverage.getLine(number).getInstructionCounter();
             FileLine line = new FileLine(method.file(), number);
             if (instructions.getTotalCount() > 0) {
-                lines.putIfAbsent(line, new SourceMethod(method.file(), method.owner().name, method.sourceName()));
+                methodByLine.putIfAbsent(line, new SourceMethod(method.file(), method.owner().name, method.sourceName()));
             }
             if (instructions.getCoveredCount() > 0) {
-                ran.add(line);
+                linesThatRan.add(line);
             }
         }
     }
 
     List<String> notes() {
         List<String> notes = new ArrayList<>();
-        if (!lines.isEmpty()) {
+        if (!methodByLine.isEmpty()) {
             notes.add(String.format(
-                    Locale.ROOT, "%,d of %s of the design ran", ran.size(), Phrases.count(lines.size(), "line")));
+                    Locale.ROOT, "%,d of %s of the design ran", linesThatRan.size(), Phrases.count(methodByLine.size(), "line")));
         }
         Map<SourceMethod, List<FileLine>> byMethod = new LinkedHashMap<>();
-        lines.forEach((line, method) ->
+        methodByLine.forEach((line, method) ->
                 byMethod.computeIfAbsent(method, key -> new ArrayList<>()).add(line));
-        byMethod.forEach((method, methodLines) -> {
-            List<Integer> missed = methodLines.stream()
-                    .filter(line -> !ran.contains(line))
-                    .map(FileLine::number)
-                    .toList();
-            if (!missed.isEmpty()) {
-                String fileName = method.file().replaceFirst(".*/", "");
-                notes.add("never ran: " + fileName + ":" + ranges(missed)
-                        + (missed.size() == methodLines.size() ? ", all of " : " in ") + method.name() + "()");
-            }
-        });
-        if (!withoutLineNumbers.isEmpty()) {
+        byMethod.forEach((method, methodLines) -> addNoteOnMissedLines(notes, method, methodLines));
+        if (!classesWithoutLineNumbers.isEmpty()) {
             notes.add("cannot tell which lines ran: no line numbers in "
-                    + Phrases.first(3, List.copyOf(withoutLineNumbers)) + "; compile with javac -g");
+                    + Phrases.first(3, List.copyOf(classesWithoutLineNumbers)) + "; compile with javac -g");
         }
         return notes;
+    }
+
+    /** Adds a note such as "never ran: Pool.java:17-19 in free()", unless all lines of the method have run. */
+    private void addNoteOnMissedLines(List<String> notes, SourceMethod method, List<FileLine> methodLines) {
+        List<Integer> missed = methodLines.stream()
+                .filter(line -> !linesThatRan.contains(line))
+                .map(FileLine::number)
+                .toList();
+        if (missed.isEmpty()) {
+            return;
+        }
+        String fileName = method.file().replaceFirst(".*/", "");
+        String relation = missed.size() == methodLines.size() ? ", all of " : " in ";
+        notes.add("never ran: " + fileName + ":" + ranges(missed) + relation + method.name() + "()");
     }
 
     /** Ascending numbers as in {@code 3-5,9}. */

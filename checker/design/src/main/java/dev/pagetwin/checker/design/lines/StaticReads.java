@@ -40,7 +40,7 @@ public record StaticReads(List<Read> reads, Set<String> ownClasses, Set<String> 
         for (DesignMethod method :
                 DesignCode.read(className.replace('.', '/'), classpath).methods()) {
             found.ownClasses.add(fullName(method.owner().name));
-            for (DesignMethod.Callee callee : method.callees(method.instructions())) {
+            for (DesignMethod.Callee callee : method.allCallees()) {
                 String owner = fullName(callee.owner());
                 if (classpath.apply(owner) != null) {
                     found.ownClasses.add(owner);

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.objectweb.asm.Type;
 
 /**
- * Chooses the methods whose lines a random test is expected to run. The following code is exempt, and so is any method
- * that only exempt code calls:
+ * Chooses the methods of a design (the implementation under test) whose lines a random test is expected to run, for
+ * {@link LineCoverage}. The following code is exempt, and so is any method that only exempt code calls:
  *
  * <ul>
  *   <li>{@code canSave}, {@code save} and {@code load}, which are for {@code explore};
@@ -25,6 +25,7 @@ import org.objectweb.asm.Type;
  * </ul>
  */
 final class TestableMethods {
+    /** Each hook is given by its name and JVM descriptor. A hook is a method of the design that the kernel calls. */
     private static final Set<String> EXEMPT_HOOKS =
             Set.of("canSave()Z", "save()[J", "load([J)V", "savesAtUnmap()Z", "scrubs()Z");
 
@@ -33,17 +34,37 @@ final class TestableMethods {
             .map(hook -> hook.getName() + Type.getMethodDescriptor(hook))
             .collect(Collectors.toSet());
 
-    private TestableMethods() {}
+    private final DesignCode code;
+
+    /** The internal name of the design's class, such as {@code example/BySlot}. */
+    private final String design;
+
+    /** The methods that a test need not run. */
+    private final Set<DesignMethod> exempt = new HashSet<>();
+
+    /** The methods that a test must run, together with everything that they call. */
+    private final Set<DesignMethod> entryPoints = new HashSet<>();
+
+    private TestableMethods(String design, DesignCode code) {
+        this.design = design;
+        this.code = code;
+    }
 
     /**
-     * Returns the methods whose lines count. First, two sets are collected: the exempt methods, and the entry points,
-     * which must run. The result consists of the entry points and everything that they call, directly or indirectly.
+     * Returns the methods whose lines count.
      *
      * @param design the internal name of the design's class
      */
     static Set<DesignMethod> of(String design, DesignCode code) {
-        Set<DesignMethod> exempt = new HashSet<>();
-        Set<DesignMethod> entryPoints = new HashSet<>();
+        TestableMethods methods = new TestableMethods(design, code);
+        methods.classifyInstanceMethods();
+        methods.exemptAlternativeConstructors();
+        methods.exemptInitialisersAndAssertionMessages();
+        methods.requireMethodsThatNoExemptCodeCalls();
+        return methods.withCallees(methods.entryPoints);
+    }
+
+    private void classifyInstanceMethods() {
         List<DesignMethod> instanceMethods = code.withInherited(design)
                 .filter(DesignMethod::isCallableOnInstance)
                 .toList();
@@ -55,34 +76,40 @@ final class TestableMethods {
                 entryPoints.add(method);
             }
         }
+    }
+
+    private void exemptAlternativeConstructors() {
         List<DesignMethod> constructors = code.constructors(design);
         if (constructors.size() > 1) {
             exempt.addAll(constructors);
-            constructors.forEach(constructor -> entryPoints.addAll(lambdasIn(constructor, code)));
+            constructors.forEach(constructor -> entryPoints.addAll(lambdasIn(constructor)));
         }
+    }
+
+    private void exemptInitialisersAndAssertionMessages() {
         for (DesignMethod method : code.methods()) {
             if (method.signature().equals(DesignMethod.STATIC_INITIALISER)) {
                 exempt.add(method);
-                entryPoints.addAll(lambdasIn(method, code));
+                entryPoints.addAll(lambdasIn(method));
             }
-            exempt.addAll(calledOnlyByFailedAssertions(method, code));
+            exempt.addAll(calledOnlyByFailedAssertions(method));
         }
+    }
 
-        // A method must also run if no exempt method calls it. Even if nothing seems to call it, it may be a callback,
-        // or a hook with a wrong signature.
-        Set<DesignMethod> calledByExempt = withCallees(exempt, code);
+    /** Even a method that nothing seems to call must run. It may be a callback, or a hook with a wrong signature. */
+    private void requireMethodsThatNoExemptCodeCalls() {
+        Set<DesignMethod> calledByExempt = withCallees(exempt);
         for (DesignMethod method : code.methods()) {
             if (!calledByExempt.contains(method)) {
                 entryPoints.add(method);
             }
         }
-        return withCallees(entryPoints, code);
     }
 
     /** The methods that a method calls only to build the message of a failed assertion. */
-    private static List<DesignMethod> calledOnlyByFailedAssertions(DesignMethod method, DesignCode code) {
-        List<DesignMethod.Callee> passing = method.callees(method.passingInstructions());
-        return method.callees(method.instructions()).stream()
+    private List<DesignMethod> calledOnlyByFailedAssertions(DesignMethod method) {
+        List<DesignMethod.Callee> passing = method.calleesInPassingTest();
+        return method.allCallees().stream()
                 .filter(callee -> !passing.contains(callee))
                 .flatMap(code::targets)
                 .toList();
@@ -92,8 +119,8 @@ final class TestableMethods {
      * The lambdas that a method creates. An initialiser may be exempt, but its lambdas are not, since they run later,
      * like any other code.
      */
-    private static List<DesignMethod> lambdasIn(DesignMethod method, DesignCode code) {
-        return method.callees(method.instructions()).stream()
+    private List<DesignMethod> lambdasIn(DesignMethod method) {
+        return method.allCallees().stream()
                 .filter(DesignMethod.Callee::deferred)
                 .flatMap(code::targets)
                 .toList();
@@ -103,12 +130,12 @@ final class TestableMethods {
      * The given methods, and all that they call directly or indirectly, apart from static initialisers and failed
      * assertions.
      */
-    private static Set<DesignMethod> withCallees(Set<DesignMethod> callers, DesignCode code) {
+    private Set<DesignMethod> withCallees(Set<DesignMethod> callers) {
         Set<DesignMethod> reached = new HashSet<>(callers);
         Deque<DesignMethod> queue = new ArrayDeque<>(callers);
         while (!queue.isEmpty()) {
             DesignMethod method = queue.remove();
-            method.callees(method.passingInstructions()).stream()
+            method.calleesInPassingTest().stream()
                     .filter(callee -> !callee.signature().equals(DesignMethod.STATIC_INITIALISER))
                     .flatMap(code::targets)
                     .filter(reached::add)

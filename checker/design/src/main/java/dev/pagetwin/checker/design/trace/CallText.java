@@ -48,17 +48,21 @@ final class CallText {
             String name = parameters[i].getName();
             // Omit the buffer of a query that has found no tags, since it still holds the tags of some other page.
             if (!name.equals(TAGS_OUT) || Boolean.TRUE.equals(completion.result())) {
-                text.add(name + "=" + value(name, parameters[i].getAnnotatedType(), call.arguments()[i]));
+                text.add(name + "=" + formatValue(name, parameters[i].getAnnotatedType(), call.arguments()[i]));
             }
         }
         Throwable thrown = completion.thrown();
         if (thrown != null) {
             return text + " " + describeAbort(thrown);
         }
-        return text
-                + (method.getReturnType() == void.class
-                        ? ""
-                        : " = " + value(/* name= */ "", method.getAnnotatedReturnType(), completion.result()));
+        if (method.getReturnType() == void.class) {
+            return text.toString();
+        }
+        return text + " = " + formatResult(method, completion);
+    }
+
+    private String formatResult(Method method, Invocation.Completion completion) {
+        return formatValue(/* name= */ "", method.getAnnotatedReturnType(), completion.result());
     }
 
     /** The symbols of the frames, slots, addresses and processes that occur in the call's arguments and result. */
@@ -66,23 +70,22 @@ final class CallText {
         Method method = call.method();
         Parameter[] parameters = method.getParameters();
         Set<String> symbols = new LinkedHashSet<>();
-        Set<String> firstArgument = Set.of();
+        Set<String> symbolsOfFirstArgument = Set.of();
         String process = "";
         for (int i = 0; i < parameters.length; i++) {
             String name = parameters[i].getName();
-            String value = value(name, parameters[i].getAnnotatedType(), call.arguments()[i]);
+            String value = formatValue(name, parameters[i].getAnnotatedType(), call.arguments()[i]);
             symbols.addAll(ObjectSymbols.in(value));
             if (i == 0) {
-                firstArgument = ObjectSymbols.in(value);
+                symbolsOfFirstArgument = ObjectSymbols.in(value);
                 process = name.equals("mm") ? value : "";
             }
         }
         boolean returnsValue = !completion.threw() && method.getReturnType() != void.class;
         if (returnsValue) {
-            symbols.addAll(
-                    ObjectSymbols.in(value(/* name= */ "", method.getAnnotatedReturnType(), completion.result())));
+            symbols.addAll(ObjectSymbols.in(formatResult(method, completion)));
         }
-        return new TracedCall.Operands(symbols, firstArgument, process, returnsValue || completion.threw());
+        return new TracedCall.Operands(symbols, symbolsOfFirstArgument, process, returnsValue || completion.threw());
     }
 
     private static String describeAbort(Throwable thrown) {
@@ -94,12 +97,12 @@ final class CallText {
                 : "throws " + thrown.getClass().getSimpleName();
     }
 
-    private String value(String name, AnnotatedType type, @Nullable Object value) {
+    private String formatValue(String name, AnnotatedType type, @Nullable Object value) {
         if (value instanceof Long pte) {
-            return pte == PteCodec.NONE ? "none" : "[" + pte(pte) + "]";
+            return pte == PteCodec.NONE ? "none" : "[" + describePte(pte) + "]";
         }
         if (value instanceof Integer number && number >= 0) {
-            return symbol(name, type, number);
+            return formatNumber(name, type, number);
         }
         if (value instanceof byte[] tags && name.equals(TAGS_OUT)) {
             StringBuilder digits = new StringBuilder();
@@ -112,7 +115,7 @@ final class CallText {
         return ObjectText.of(value);
     }
 
-    private String symbol(String name, AnnotatedType type, int number) {
+    private String formatNumber(String name, AnnotatedType type, int number) {
         if (type.isAnnotationPresent(PfnNo.class)) {
             return "p" + number;
         }
@@ -128,8 +131,7 @@ final class CallText {
         return (name.equals("offset") ? "o" : "") + number;
     }
 
-    private String pte(long pte) {
-
+    private String describePte(long pte) {
         if (PteCodec.isMigration(pte)) {
             return "migrating p" + PteCodec.migrationPfn(pte);
         }
@@ -141,7 +143,8 @@ final class CallText {
         if (!PteCodec.isMapped(pte)) {
             return "0x" + Long.toHexString(pte);
         }
-        return (PteCodec.isZero(pte) ? "zero page" : "p" + PteCodec.pfn(pte)) + " " + ValueText.text(PteCodec.prot(pte))
+        String page = PteCodec.isZero(pte) ? "zero page" : "p" + PteCodec.pfn(pte);
+        return page + " " + ValueText.text(PteCodec.prot(pte))
                 + (PteCodec.isTagged(pte) ? " tagged" : "")
                 + (PteCodec.isDirty(pte) ? " dirty" : "")
                 + (PteCodec.isYoung(pte) ? "" : " old")

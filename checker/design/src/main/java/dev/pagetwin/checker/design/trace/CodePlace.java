@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.Type;
@@ -78,19 +79,28 @@ record CodePlace(String text, boolean byUser) {
      * innermost frame if the whole hook is inherited.
      */
     static CodePlace ofCaller(Class<?> design) {
-        // From the top, the stack has the service's recording proxy, the hook's own frames, and the hook's recording
-        // proxy. Only the middle part is wanted. The JDK's frames, which are in named modules, are left out.
-        List<StackWalker.StackFrame> frames =
-                STACK.walk(stack -> stack.dropWhile(frame -> isRecorder(frame.getClassName()))
-                        .takeWhile(frame -> !isRecorder(frame.getClassName()))
-                        .filter(frame -> !frame.getDeclaringClass().getModule().isNamed())
-                        .toList());
-        List<CodePlace> places = frames.stream()
-                .map(frame -> new CodePlace(
-                        text(frame.getDeclaringClass(), frame.getFileName(), frame.getLineNumber()),
-                        isUsers(frame.getDeclaringClass(), design)))
+        List<StackWalker.StackFrame> frames = STACK.walk(CodePlace::framesOfRunningHook);
+        for (StackWalker.StackFrame frame : frames) {
+            if (isUsers(frame.getDeclaringClass(), design)) {
+                return ofFrame(frame, /* byUser= */ true);
+            }
+        }
+        return frames.isEmpty() ? UNKNOWN : ofFrame(frames.get(0), /* byUser= */ false);
+    }
+
+    /**
+     * From the top, the stack has the service's recording proxy, the hook's own frames, and the hook's recording proxy.
+     * Returns the middle part, without the JDK's frames, which are in named modules.
+     */
+    private static List<StackWalker.StackFrame> framesOfRunningHook(Stream<StackWalker.StackFrame> stack) {
+        return stack.dropWhile(frame -> isRecorder(frame.getClassName()))
+                .takeWhile(frame -> !isRecorder(frame.getClassName()))
+                .filter(frame -> !frame.getDeclaringClass().getModule().isNamed())
                 .toList();
-        return places.stream().filter(CodePlace::byUser).findFirst().orElse(places.isEmpty() ? UNKNOWN : places.get(0));
+    }
+
+    private static CodePlace ofFrame(StackWalker.StackFrame frame, boolean byUser) {
+        return new CodePlace(text(frame.getDeclaringClass(), frame.getFileName(), frame.getLineNumber()), byUser);
     }
 
     /** Whether a stack frame of this class exists only because calls are recorded. */
@@ -102,6 +112,7 @@ record CodePlace(String text, boolean byUser) {
         return type == design || CodeOrigin.isInDesign(type);
     }
 
+    /** A place as text, such as {@code Pool.java:17}. A class file may lack the file's name or the line. */
     static String text(Class<?> type, @Nullable String file, int line) {
         return (file == null ? type.getSimpleName() : file) + (line > 0 ? ":" + line : "");
     }

@@ -29,10 +29,10 @@ import org.objectweb.asm.tree.VarInsnNode;
  */
 public final class FieldWrites {
     /** The names of library methods that add to or update a collection, an array or a counter. */
-    private static final Pattern ADDS =
+    private static final Pattern ADDING_METHODS =
             Pattern.compile("(put|add|push|offer|compute|merge|set|fill|arraycopy|increment|decrement).*");
 
-    private static final Pattern REMOVES = Pattern.compile("(remove|clear|poll|pop|retain).*");
+    private static final Pattern REMOVING_METHODS = Pattern.compile("(remove|clear|poll|pop|retain).*");
 
     /**
      * A line that may write the field.
@@ -42,23 +42,38 @@ public final class FieldWrites {
      */
     private record Write(String place, boolean removes) {}
 
+    /** What the instructions of one source line have done so far. */
+    private static final class ScannedLine {
+        /** The file and line. */
+        final String place;
+
+        /** The types of the arrays and library objects that the line has loaded from the changed field. */
+        final Set<Type> loadedContainerTypes = new HashSet<>();
+
+        boolean hasLoadedField;
+
+        ScannedLine(String place) {
+            this.place = place;
+        }
+    }
+
     /** Matches an index or key in a field's path, such as {@code [3]}, or a set's member in braces. */
     private static final String SUBSCRIPT = "[\\[{].*?[]}]";
 
     private final Class<?> design;
 
     /** The field names in the path of the change: {@code saved} and {@code tags} for {@code saved[3].tags}. */
-    private final Set<String> fields;
+    private final Set<String> fieldNames;
 
-    private final Set<String> visited = new HashSet<>();
+    private final Set<String> scannedMethods = new HashSet<>();
     private final Set<Write> writes = new LinkedHashSet<>();
 
     /** Whether the field is copied to a variable or passed to a helper, through which any line may write it. */
     private boolean hasAlias;
 
-    private FieldWrites(Class<?> design, Set<String> fields) {
+    private FieldWrites(Class<?> design, Set<String> fieldNames) {
         this.design = design;
-        this.fields = fields;
+        this.fieldNames = fieldNames;
     }
 
     /**
@@ -70,27 +85,29 @@ public final class FieldWrites {
     public static @Nullable String lineOf(Class<?> design, String hook, FieldChange change) {
         String[] fieldNames = change.field().replaceAll(SUBSCRIPT, "").split("\\.");
         FieldWrites search = new FieldWrites(design, Set.copyOf(List.of(fieldNames)));
-        search.visit(design, hook);
-        List<Write> candidates = List.copyOf(search.writes);
-        boolean isRemoval = change.isRemoval();
-        // For a removal, keep only the lines that remove, and otherwise only the lines that add or store. There is one
-        // exception: if the change is a removal and there is a single line, keep it, since it may store null.
-        if (candidates.size() > 1 || !isRemoval) {
-            candidates = candidates.stream()
-                    .filter(write -> write.removes == isRemoval)
-                    .toList();
-        }
-        return candidates.size() == 1 && !search.hasAlias ? candidates.get(0).place : null;
+        search.scanMethodsNamed(design, hook);
+        return search.hasAlias ? null : search.onlyLineThatFits(change.isRemoval());
     }
 
-    /** Visits the methods of this name in a class and its superclasses, as far as they are the user's. */
-    private void visit(Class<?> start, String name) {
+    /** The place of the only write that fits the kind of change; null if there are several, or none. */
+    private @Nullable String onlyLineThatFits(boolean isRemoval) {
+        if (isRemoval && writes.size() == 1) {
+            // Even a line that stores can remove a value, since it may store null.
+            return writes.iterator().next().place();
+        }
+        List<Write> fitting =
+                writes.stream().filter(write -> write.removes() == isRemoval).toList();
+        return fitting.size() == 1 ? fitting.get(0).place() : null;
+    }
+
+    /** Scans the methods of this name in a class and its superclasses, as far as they are the user's. */
+    private void scanMethodsNamed(Class<?> start, String name) {
         for (Class<?> type = start; type != null && CodePlace.isUsers(type, design); type = type.getSuperclass()) {
-            if (visited.add(type.getName() + "." + name)) {
+            if (scannedMethods.add(type.getName() + "." + name)) {
                 ClassNode code = CodePlace.codeOf(type);
                 for (MethodNode method : code.methods) {
                     if (method.name.equals(name) || method.name.startsWith("lambda$" + name + "$")) {
-                        scan(type, code, method);
+                        scanMethod(type, code, method);
                     }
                 }
             }
@@ -98,44 +115,55 @@ public final class FieldWrites {
     }
 
     /**
-     * A line counts if it stores to the field, or if it loads the field and then stores to an array or changes a
-     * collection. A constructor does not count, since its object is not yet a part of the design.
+     * Finds the lines of a method that may write the field. A line counts if it stores to the field, or if it loads the
+     * field and then stores to an array or changes a collection.
      */
-    private void scan(Class<?> type, ClassNode code, MethodNode method) {
-        String place = "";
-        boolean hasLoadedField = false;
-        Set<Type> loadedTypes = new HashSet<>();
+    private void scanMethod(Class<?> type, ClassNode code, MethodNode method) {
+        ScannedLine line = new ScannedLine(/* place= */ "");
         for (AbstractInsnNode instruction : method.instructions) {
-            int opcode = instruction.getOpcode();
             if (instruction instanceof LineNumberNode number) {
-                place = CodePlace.text(type, code.sourceFile, number.line);
-                hasLoadedField = false;
-                loadedTypes.clear();
-            } else if (instruction instanceof FieldInsnNode field && fields.contains(field.name)) {
-                hasLoadedField = true;
-                if (opcode == Opcodes.PUTFIELD) {
-                    writes.add(new Write(place, /* removes= */ false));
-                } else if (isContainer(field)) {
-                    loadedTypes.add(Type.getType(field.desc));
-                    boolean isCopiedToVariable =
-                            field.getNext() instanceof VarInsnNode store && store.getOpcode() == Opcodes.ASTORE;
-                    hasAlias |= isCopiedToVariable;
-                }
-            } else if (hasLoadedField && isArrayStore(opcode)) {
-                writes.add(new Write(place, /* removes= */ false));
-            } else if (instruction instanceof MethodInsnNode call && !call.name.equals("<init>")) {
-                Class<?> callee = usersClass(call.owner);
-                boolean removes = REMOVES.matcher(call.name).matches();
-                if (callee != null) {
-                    boolean mayPassField =
-                            Stream.of(Type.getArgumentTypes(call.desc)).anyMatch(loadedTypes::contains);
-                    hasAlias |= mayPassField;
-                    // The design may override a method of its superclass, so such a search starts at the design.
-                    visit(callee.isAssignableFrom(design) ? design : callee, call.name);
-                } else if (hasLoadedField && (removes || ADDS.matcher(call.name).matches())) {
-                    writes.add(new Write(place, removes));
-                }
+                line = new ScannedLine(CodePlace.text(type, code.sourceFile, number.line));
+            } else if (instruction instanceof FieldInsnNode field && fieldNames.contains(field.name)) {
+                scanFieldAccess(field, line);
+            } else if (line.hasLoadedField && isArrayStore(instruction.getOpcode())) {
+                writes.add(new Write(line.place, /* removes= */ false));
+            } else if (instruction instanceof MethodInsnNode call) {
+                scanCall(call, line);
             }
+        }
+    }
+
+    private void scanFieldAccess(FieldInsnNode field, ScannedLine line) {
+        line.hasLoadedField = true;
+        if (field.getOpcode() == Opcodes.PUTFIELD) {
+            writes.add(new Write(line.place, /* removes= */ false));
+        } else if (isContainer(field)) {
+            line.loadedContainerTypes.add(Type.getType(field.desc));
+            boolean isCopiedToVariable =
+                    field.getNext() instanceof VarInsnNode store && store.getOpcode() == Opcodes.ASTORE;
+            hasAlias |= isCopiedToVariable;
+        }
+    }
+
+    /** Follows a call into the user's code, or notes a call that changes a library's collection. */
+    private void scanCall(MethodInsnNode call, ScannedLine line) {
+        // A constructor does not count, since its object is not yet a part of the design.
+        if (call.name.equals("<init>")) {
+            return;
+        }
+        Class<?> userClass = findUserClass(call.owner);
+        if (userClass != null) {
+            boolean mayPassField =
+                    Stream.of(Type.getArgumentTypes(call.desc)).anyMatch(line.loadedContainerTypes::contains);
+            hasAlias |= mayPassField;
+            // The design may override a method of its superclass, so such a search starts at the design.
+            scanMethodsNamed(userClass.isAssignableFrom(design) ? design : userClass, call.name);
+            return;
+        }
+        boolean removes = REMOVING_METHODS.matcher(call.name).matches();
+        boolean adds = ADDING_METHODS.matcher(call.name).matches();
+        if (line.hasLoadedField && (removes || adds)) {
+            writes.add(new Write(line.place, removes));
         }
     }
 
@@ -151,11 +179,11 @@ public final class FieldWrites {
     private boolean isContainer(FieldInsnNode field) {
         Type type = Type.getType(field.desc);
         return type.getSort() == Type.ARRAY
-                || (type.getSort() == Type.OBJECT && usersClass(type.getInternalName()) == null);
+                || (type.getSort() == Type.OBJECT && findUserClass(type.getInternalName()) == null);
     }
 
     /** The class with this internal name if it is the user's; else null. */
-    private @Nullable Class<?> usersClass(String internalName) {
+    private @Nullable Class<?> findUserClass(String internalName) {
         try {
             Class<?> type =
                     Class.forName(internalName.replace('/', '.'), /* initialize= */ false, design.getClassLoader());

@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  * can show them. A failure is replayed once it is found, and only that replay uses a recorder. So recording does not
  * slow a search down.
  *
- * <p>There are three hookInterfaces of call:
+ * <p>There are three kinds of call:
  *
  * <ul>
  *   <li>A hook is a method of the design that the kernel calls during a step, which is one atomic kernel operation.
@@ -46,8 +46,7 @@ import java.util.stream.Stream;
  * </ul>
  *
  * <p>{@link #wrap} puts one dynamic proxy in front of the design, and another in front of its environment. Each proxy
- * sees a call as an {@link Invocation}. {@code call.on(target)} makes the real call, and returns its
- * {@code Completion}: the result or the exception.
+ * sees a call as an {@link Invocation}, passes it on, and records it.
  *
  * <p>For each step, the checker calls {@link #start}, {@link #stepBegins}, {@link #stepEnds} and {@link #stop}.
  */
@@ -59,10 +58,10 @@ public final class HookRecorder implements CallTracer {
     private static final int EXPECTED_PTE = 2;
 
     /** The names of the hooks that are recorded as queries. */
-    private static final Set<String> QUERIES = Set.of("get", "expectedTags", "expectedFileTags");
+    private static final Set<String> QUERY_HOOKS = Set.of("get", "expectedTags", "expectedFileTags");
 
     /** The hooks and services that only return constants, and are not recorded. */
-    private static final Set<String> SETTINGS = Set.of("savesAtUnmap", "scrubs", "geometry", "contPtes");
+    private static final Set<String> CONSTANT_GETTERS = Set.of("savesAtUnmap", "scrubs", "geometry", "contPtes");
 
     /** Formats a call, and lists the objects that the call concerns (its operands). */
     private final CallText formatter;
@@ -78,14 +77,14 @@ public final class HookRecorder implements CallTracer {
     /** The services that the running hook has called. */
     private List<TracedCall> services = new ArrayList<>();
 
+    /** The number of the running hook's service calls beyond {@link #MAX_SERVICES}. */
+    private int unrecordedServices;
+
     /**
      * Gives the number of hardware events that the step has logged so far. Each call is stored with this number, so
      * that a report can interleave the calls and the events.
      */
     private IntSupplier loggedEvents = () -> 0;
-
-    /** The number of the running hook's service calls beyond {@link #MAX_SERVICES}. */
-    private int unrecordedServices;
 
     /**
      * How much to record. {@code CALLS} records only the calls. The higher levels add the fields that a hook has
@@ -148,7 +147,7 @@ public final class HookRecorder implements CallTracer {
     @Override
     public void hardwareMarks(MmId mm, Va va, boolean dirty) {
         if (level != Level.NOTHING) {
-            currentCalls().add(TracedCall.ofHardwareUpdate(mm, va, dirty));
+            listForNextEvent().add(TracedCall.ofHardwareUpdate(mm, va, dirty));
         }
     }
 
@@ -157,12 +156,12 @@ public final class HookRecorder implements CallTracer {
     public void lockIsBusy(Supplier<String> lock) {
         if (level != Level.NOTHING) {
             String name = lock.get();
-            currentCalls().add(TracedCall.ofOtherCpu("holds " + name, ObjectSymbols.in(name)));
+            listForNextEvent().add(TracedCall.ofOtherCpu("holds " + name, ObjectSymbols.in(name)));
         }
     }
 
     /** The list for an event that happens now. During a hook, the event is shown among that hook's services. */
-    private List<TracedCall> currentCalls() {
+    private List<TracedCall> listForNextEvent() {
         return inHook ? services : hooks;
     }
 
@@ -173,19 +172,25 @@ public final class HookRecorder implements CallTracer {
      */
     public DesignHooks wrap(DesignHooks design, Consumer<Object> attached) {
         Class<?>[] hookInterfaces = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
-                .filter(kind -> kind.isInstance(design))
+                .filter(hookInterface -> hookInterface.isInstance(design))
                 .toArray(Class<?>[]::new);
         return (DesignHooks) Invocation.proxy(hookInterfaces, call -> {
-            // In attach, the design gets a recording proxy in place of the kernel's environment.
-            Object env = call.name().equals("attach") ? call.arguments()[0] : null;
-            if (env != null) {
-                Object recordedEnv = Invocation.proxy(
-                        call.method().getParameterTypes(), service -> callService(design, env, service));
-                attached.accept(recordedEnv);
-                call.arguments()[0] = recordedEnv;
+            if (call.name().equals("attach")) {
+                wrapEnvironment(design, call, attached);
             }
             return isRecorded(call) ? callHook(design, call) : call.on(design);
         });
+    }
+
+    /** Replaces the argument of a call of {@code attach}, the kernel's environment, by a recording proxy. */
+    private void wrapEnvironment(DesignHooks design, Invocation attach, Consumer<Object> attached) {
+        Object env = attach.arguments()[0];
+        if (env != null) {
+            Object recordedEnv =
+                    Invocation.proxy(attach.method().getParameterTypes(), service -> callService(design, env, service));
+            attached.accept(recordedEnv);
+            attach.arguments()[0] = recordedEnv;
+        }
     }
 
     /**
@@ -194,10 +199,10 @@ public final class HookRecorder implements CallTracer {
      */
     private boolean isRecorded(Invocation hook) {
         boolean isCalledByDesign = inHook && !inPageTableService;
-        if (level == Level.NOTHING || isCalledByDesign || SETTINGS.contains(hook.name())) {
+        if (level == Level.NOTHING || isCalledByDesign || CONSTANT_GETTERS.contains(hook.name())) {
             return false;
         }
-        return inStep || (level == Level.QUERIES && QUERIES.contains(hook.name()));
+        return inStep || (level == Level.QUERIES && QUERY_HOOKS.contains(hook.name()));
     }
 
     /** Calls a hook of the design, and records it with its services and the fields that it has changed. */
@@ -241,7 +246,7 @@ public final class HookRecorder implements CallTracer {
         int hooksBefore = hooks.size();
         Invocation.Completion completion = call.onDefault();
         if (inStep && hooks.size() == hooksBefore) {
-            hooks.add(leafCall(call, completion, CodePlace.NOT_IMPLEMENTED));
+            hooks.add(traceWithoutChildren(call, completion, CodePlace.NOT_IMPLEMENTED));
         }
         return completion;
     }
@@ -265,12 +270,12 @@ public final class HookRecorder implements CallTracer {
         if (hooks.size() > hooksBefore) {
             services.add(TracedCall.ofOtherCpu("here runs what is shown above this hook", Set.of()));
         }
-        if (!inHook || SETTINGS.contains(call.name())) {
+        if (!inHook || CONSTANT_GETTERS.contains(call.name())) {
             return completion;
         }
         if (services.size() < MAX_SERVICES) {
             CodePlace callSite = level == Level.CALLS ? CodePlace.UNKNOWN : CodePlace.ofCaller(design.getClass());
-            services.add(leafCall(call, completion, callSite));
+            services.add(traceWithoutChildren(call, completion, callSite));
         } else {
             unrecordedServices++;
         }
@@ -283,7 +288,7 @@ public final class HookRecorder implements CallTracer {
     }
 
     /** The record of a call that has neither services nor changed fields. */
-    private TracedCall leafCall(Invocation call, Invocation.Completion completion, CodePlace place) {
+    private TracedCall traceWithoutChildren(Invocation call, Invocation.Completion completion, CodePlace place) {
         // compareAndExchange has lost a race if the PTE that it returns is not the expected PTE.
         boolean lostRace = call.name().equals("compareAndExchange")
                 && !Objects.equals(call.arguments()[EXPECTED_PTE], completion.result());

@@ -74,6 +74,6 @@ class FieldValuesTest {
                 .filter(candidate -> candidate.getName().equals(name))
                 .findFirst()
                 .orElseThrow();
-        return FieldPaths.entriesAt(store, field, List.of(new Place(field, path)));
+        return LeakedObjectNames.describe(store, field, List.of(new Place(field, path)));
     }
 }

@@ -1,11 +1,17 @@
 package dev.pagetwin.checker.design.inspect.graph;
 
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.guard.CodeOrigin;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.util.AbstractCollection;
+import java.util.AbstractMap;
+import java.util.AbstractQueue;
+import java.util.AbstractSet;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -26,11 +32,44 @@ public final class ReflectedClasses {
         }
     };
 
+    /**
+     * The JDK's superclasses that have no state to copy. Third-party libraries build their collections on these
+     * classes. {@code AbstractMap} only caches views, which it creates again when needed.
+     */
+    private static final Set<Class<?>> STATELESS_BASES =
+            Set.of(Object.class, AbstractCollection.class, AbstractSet.class, AbstractQueue.class, AbstractMap.class);
+
     private ReflectedClasses() {}
 
     /** The instance fields of a class and its superclasses, without the superclasses from the JDK. */
     public static List<Field> fields(Class<?> type) {
         return FIELDS.get(type);
+    }
+
+    /**
+     * The static fields that the author of a class wrote. The synthetic fields of tools are left out.
+     */
+    public static List<Field> staticFields(Class<?> type) {
+        if (ReflectedClasses.isJdk(type)) {
+            return List.of();
+        }
+        return Stream.of(type.getDeclaredFields())
+                .filter(field -> Modifier.isStatic(field.getModifiers()) && !field.isSynthetic())
+                .filter(Field::trySetAccessible)
+                .sorted(Comparator.comparing(Field::getName))
+                .toList();
+    }
+
+    /**
+     * Whether all state of the class is in fields that reflection can read, and none is in a superclass from the JDK.
+     */
+    public static boolean hasOnlyReadableFields(Class<?> type) {
+        // Find the nearest superclass from the JDK. Reflection cannot read its fields, so it must have no state.
+        Class<?> base = type;
+        while (base != null && !isJdk(base)) {
+            base = base.getSuperclass();
+        }
+        return base != null && STATELESS_BASES.contains(base);
     }
 
     /**

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.design.inspect;
+package dev.pagetwin.checker.design.inspect.copy;
 
 import com.esotericsoftware.kryo.kryo5.Kryo;
 import com.esotericsoftware.kryo.kryo5.KryoException;
@@ -15,10 +15,6 @@ import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.path.shared.TagAccess;
 import java.math.BigInteger;
-import java.util.AbstractCollection;
-import java.util.AbstractMap;
-import java.util.AbstractQueue;
-import java.util.AbstractSet;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -83,13 +79,6 @@ final class ExactKryo extends Kryo {
     /** The classes that are copied by Java's serialisation. */
     private static final Set<Class<?>> COPIED_BY_JAVA =
             Set.of(AtomicInteger.class, AtomicLong.class, AtomicBoolean.class, Random.class, Semaphore.class);
-
-    /**
-     * The JDK's superclasses that have no state to copy. Third-party libraries build their collections on these
-     * classes. {@code AbstractMap} only caches views, which it creates again when needed.
-     */
-    private static final Set<Class<?>> STATELESS_BASES =
-            Set.of(Object.class, AbstractCollection.class, AbstractSet.class, AbstractQueue.class, AbstractMap.class);
 
     /**
      * The serializer for the collections of third-party libraries, and for the user's subclasses of
@@ -188,12 +177,12 @@ final class ExactKryo extends Kryo {
         if (isCopiedExactlyByKryo(type)) {
             return super.getDefaultSerializer(type);
         }
-        if (hasOnlyReadableFields(type) && LibraryCollections.covers(type)) {
+        if (ReflectedClasses.hasOnlyReadableFields(type) && LibraryCollections.covers(type)) {
             return libraryCollections;
         }
         // An ordinary class is copied field by field. A library's iterator or sublist is refused: the copy of its
         // collection loses the count of modifications (modCount), so it would report a concurrent modification.
-        if (hasOnlyReadableFields(type) && !LibraryCollections.isFailFastView(type)) {
+        if (ReflectedClasses.hasOnlyReadableFields(type) && !LibraryCollections.isFailFastView(type)) {
             FieldSerializer.FieldSerializerConfig config = new FieldSerializer.FieldSerializerConfig();
             config.setSerializeTransient(true);
             config.setIgnoreSyntheticFields(false);
@@ -232,18 +221,6 @@ final class ExactKryo extends Kryo {
      */
     int verifyLibraryCollections() {
         return libraryCollections.verifyLookups();
-    }
-
-    /**
-     * Whether all state of the class is in fields that reflection can read, and none is in a superclass from the JDK.
-     */
-    static boolean hasOnlyReadableFields(Class<?> type) {
-        // Find the nearest superclass from the JDK. Reflection cannot read its fields, so it must have no state.
-        Class<?> base = type;
-        while (base != null && !ReflectedClasses.isJdk(base)) {
-            base = base.getSuperclass();
-        }
-        return base != null && STATELESS_BASES.contains(base);
     }
 
     /** Builds a serializer from a function that writes and a function that reads. */

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.design.inspect;
+package dev.pagetwin.checker.design.inspect.copy;
 
 import com.esotericsoftware.kryo.kryo5.ReferenceResolver;
 import com.esotericsoftware.kryo.kryo5.io.Input;
@@ -30,7 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * constants, and lambdas without state. These are called shared. Before each save or load, Kryo is told that it has
  * already seen them, so it writes only their numbers.
  */
-final class FieldCopier {
+public final class FieldCopier {
     private final DesignHooks design;
     private final List<Field> fields;
     private final ExactKryo kryo;
@@ -49,23 +49,30 @@ final class FieldCopier {
      * @param classes the user's classes, whose constants the design may compare by identity
      */
     @SuppressWarnings("nullness:method.invocation") // the fields are set first
-    FieldCopier(
-            DesignHooks design, List<Field> fields, TagAccess buffers, List<Object> services, List<Class<?>> classes) {
+    public FieldCopier(
+            DesignHooks design, List<Field> fields, TagAccess tagAllocator, List<Object> services, List<Class<?>> classes) {
         this.design = design;
         this.fields = fields;
-        this.kryo = new ExactKryo(design, buffers);
+        this.kryo = new ExactKryo(design, tagAllocator);
         List<Object> objectsAtBoot = new ArrayList<>();
         fields.forEach(field -> ObjectGraph.walk(design, field, (place, object) -> objectsAtBoot.add(object)));
         share(design);
         services.forEach(this::share);
-        Set<Class<?>> types = new LinkedHashSet<>(classes);
-        objectsAtBoot.forEach(object -> types.add(object.getClass()));
-        for (Class<?> type : types) {
+        Set<Class<?>> knownClasses = new LinkedHashSet<>(classes);
+        objectsAtBoot.forEach(object -> knownClasses.add(object.getClass()));
+        for (Class<?> type : knownClasses) {
+            // Kryo writes a registered class as a small number instead of its name.
             kryo.register(type);
-            StaticState.fields(type)
-                    .forEach(field -> ObjectGraph.walk(design, field, (place, constant) -> share(constant)));
+            shareStaticConstants(type);
         }
         objectsAtBoot.stream().filter(this::isStatelessLambda).forEach(this::share);
+    }
+
+    /** Shares every object that the static fields of a class lead to. */
+    private void shareStaticConstants(Class<?> type) {
+        for (Field field : ReflectedClasses.staticFields(type)) {
+            ObjectGraph.walk(design, field, (place, constant) -> share(constant));
+        }
     }
 
     private void share(@Nullable Object object) {
@@ -109,14 +116,14 @@ final class FieldCopier {
     }
 
     /** @throws Unsupported if a field holds something that cannot be copied exactly */
-    long[] save() {
+    public long[] save() {
         // Writing a library's collection may make it cache a view, such as its key set, which changes its fields. So
         // write again until no new view appears. Only then do equal states give equal bytes.
         int previousCollections = 0;
-        int collections = write();
+        int collections = writeFields();
         while (collections > previousCollections) {
             previousCollections = collections;
-            collections = write();
+            collections = writeFields();
         }
         int wordsRoundedUp = (out.position() + Long.BYTES - 1) / Long.BYTES;
         long[] words = new long[wordsRoundedUp];
@@ -128,7 +135,7 @@ final class FieldCopier {
 
     /** Writes the fields, and returns how many collections of libraries they hold. */
     @SuppressWarnings("nullness:argument") // Kryo writes null too
-    private int write() {
+    private int writeFields() {
         kryo.reset();
         out.reset();
         shared.forEach(kryo.getReferenceResolver()::addWrittenObject);
@@ -144,7 +151,12 @@ final class FieldCopier {
         return collections;
     }
 
-    void load(long[] words) {
+    /**
+     * Sets the fields to a state that {@link #save} has returned.
+     *
+     * @throws Unsupported if a field's value cannot be restored exactly
+     */
+    public void load(long[] words) {
         kryo.reset();
         ReferenceResolver references = kryo.getReferenceResolver();
         shared.forEach(object -> references.setReadObject(references.nextReadId(object.getClass()), object));

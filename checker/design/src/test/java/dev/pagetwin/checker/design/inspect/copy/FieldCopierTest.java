@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.design.inspect;
+package dev.pagetwin.checker.design.inspect.copy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

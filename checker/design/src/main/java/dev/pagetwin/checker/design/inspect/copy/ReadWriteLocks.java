@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.design.inspect;
+package dev.pagetwin.checker.design.inspect.copy;
 
 import com.esotericsoftware.kryo.kryo5.Kryo;
 import com.esotericsoftware.kryo.kryo5.KryoException;
@@ -15,14 +15,15 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
  * The Kryo serializer for a {@link ReentrantReadWriteLock} and its two halves, the read lock and the write lock. The
  * whole lock is saved as its hold counts, and a half as a reference to the whole.
  */
-final class ReadWriteLocks extends Serializer<Object> {
+public final class ReadWriteLocks extends Serializer<Object> {
     /**
      * The lock of each half, for the locks saved so far. A half has no getter for its lock, so it can be saved only
      * after it.
      */
     private final Map<Object, ReentrantReadWriteLock> byHalf = new IdentityHashMap<>();
 
-    static boolean covers(Class<?> type) {
+    /** Whether the class is a read-write lock, or a part of one. */
+    public static boolean covers(Class<?> type) {
         return type.getNestHost() == ReentrantReadWriteLock.class;
     }
 

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.design.inspect;
+package dev.pagetwin.checker.design.inspect.copy;
 
 import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
@@ -72,7 +72,7 @@ final class EntryOrder {
             Map<Object, Long> reached = new IdentityHashMap<>();
             for (Object parent : level) {
                 long parentHash = pathHashes.getOrDefault(parent, 0L);
-                children(parent, (child, label) -> {
+                forEachChild(parent, (child, label) -> {
                     // Skip objects that are not part of the design's state.
                     if (child != null && !ObjectGraph.isOutsideDesignState(child, design)) {
                         // SplittableRandom only serves to mix the bits.
@@ -93,7 +93,7 @@ final class EntryOrder {
      * label is the child's position. A hash table has no stable positions. There, a value is labelled with the hash of
      * its key, and a key with the inverted hash of its value.
      */
-    private void children(Object parent, ObjLongConsumer<@Nullable Object> visitor) {
+    private void forEachChild(Object parent, ObjLongConsumer<@Nullable Object> visitor) {
         long[] position = {0};
         if (HashTableSerializer.isUnordered(parent.getClass())) {
             for (TableEntry entry : TableEntry.of(parent)) {

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.design.inspect;
+package dev.pagetwin.checker.design.inspect.copy;
 
 import com.esotericsoftware.kryo.kryo5.Kryo;
 import com.esotericsoftware.kryo.kryo5.KryoException;
@@ -56,13 +56,13 @@ final class StatelessFunctions extends Serializer<Object> {
     /** Whether the class is a lambda from outside the JDK, or an ordinary class without any state. */
     private static boolean isLambdaOrFieldless(Class<?> type) {
         return !ReflectedClasses.isJdk(type)
-                && (type.isHidden() || (ReflectedClasses.fields(type).isEmpty() && ExactKryo.hasOnlyReadableFields(type)));
+                && (type.isHidden() || (ReflectedClasses.fields(type).isEmpty() && ReflectedClasses.hasOnlyReadableFields(type)));
     }
 
     /** @throws KryoException if the function has state */
     @Override
     public void write(Kryo kryo, Output out, Object function) {
-        String name = name(function);
+        String name = contentName(function);
         byName.putIfAbsent(name, function);
         out.writeString(name);
     }
@@ -82,7 +82,7 @@ final class StatelessFunctions extends Serializer<Object> {
      *
      * @throws KryoException if the object has state
      */
-    private static String name(@Nullable Object object) {
+    private static String contentName(@Nullable Object object) {
         if (object == null) {
             return "null";
         }
@@ -97,11 +97,11 @@ final class StatelessFunctions extends Serializer<Object> {
         if (Loggers.isLogger(type)) {
             parts.add(Loggers.name(object));
         } else if (isLambdaOrFieldless(type)) {
-            ReflectedClasses.fields(type).forEach(field -> parts.add(name(ReflectedClasses.read(field, object))));
+            ReflectedClasses.fields(type).forEach(field -> parts.add(contentName(ReflectedClasses.read(field, object))));
         } else if (covers(type) && object instanceof Serializable) {
             byte[] structure = JdkInternals.serialize(object, part -> {
                 if (!isStructure(part)) {
-                    parts.add(name(part));
+                    parts.add(contentName(part));
                 }
             });
             parts.add(Arrays.toString(structure));

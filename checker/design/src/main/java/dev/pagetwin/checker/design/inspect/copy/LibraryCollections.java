@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.design.inspect;
+package dev.pagetwin.checker.design.inspect.copy;
 
 import com.esotericsoftware.kryo.kryo5.Kryo;
 import com.esotericsoftware.kryo.kryo5.KryoException;

@@ -1,0 +1,63 @@
+package dev.pagetwin.checker.design;
+
+import java.net.URL;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Guesses for the {@link DesignLoader} whether a class is the user's own, or belongs to a library that the user's
+ * design needs. A class counts as the user's own in any of these cases:
+ *
+ * <ul>
+ *   <li>The class lies in a directory, and not in a jar.
+ *   <li>Its package begins like the design's package.
+ *   <li>It refers to pagetwin.
+ * </ul>
+ */
+final class OwnClassDetector {
+    /** Captures up to two leading parts of a class's package, such as {@code com.arm.} of {@code com.arm.mte.Pool}. */
+    private static final String ORGANISATION = "^((?:[^.]+\\.){0,2}).*";
+
+    /** The full name of the design's class. */
+    private final String designName;
+
+    /** The answers so far, by package. */
+    private final Map<String, Boolean> ownByPackage = new ConcurrentHashMap<>();
+
+    OwnClassDetector(String designName) {
+        this.designName = designName;
+    }
+
+    /**
+     * Whether a class is the user's own. A package cannot be split between two loaders, so the first class that is
+     * asked about decides for its whole package.
+     */
+    boolean isOwn(String name, URL file) {
+        String packageWithDot = name.substring(0, name.lastIndexOf('.') + 1);
+        return ownByPackage.computeIfAbsent(
+                packageWithDot,
+                packageName -> isInDirectory(file) || beginsLikeDesign(packageName) || refersToPagetwin(file));
+    }
+
+    static boolean isInDirectory(URL file) {
+        return file.getProtocol().equals("file");
+    }
+
+    /**
+     * Whether a package starts with the first two parts of the design's package, such as {@code com.arm.}. If the
+     * design is in the unnamed package, only that package matches.
+     */
+    private boolean beginsLikeDesign(String packageName) {
+        String organisation = designName.replaceFirst(ORGANISATION, "$1");
+        return organisation.isEmpty() ? packageName.isEmpty() : packageName.startsWith(organisation);
+    }
+
+    /**
+     * Whether a class uses a class of pagetwin. A class file holds the names of the classes that it uses as plain text,
+     * so a search of its bytes is enough.
+     */
+    private static boolean refersToPagetwin(URL classFile) {
+        return new String(DesignLoader.readBytes(classFile), StandardCharsets.ISO_8859_1).contains("dev/pagetwin/");
+    }
+}
