@@ -50,7 +50,7 @@ final class ClassPathArchive {
         for (Path file : ClassFiles.filesIn(root, ".class")) {
             String name = root.relativize(file).toString().replace(File.separatorChar, '/');
             // The workers already have the shared classes, which are pagetwin's own.
-            if (!DesignLoader.isShared(name.replace('/', '.'))) {
+            if (!DesignClassLoader.isShared(name.replace('/', '.'))) {
                 archive.putNextEntry(new ZipEntry(prefix + name));
                 Files.copy(file, archive);
             }

@@ -27,11 +27,11 @@ final class DesignClassLoading {
      *
      * @throws DesignException if the class is missing, fails to initialise, or implements no interface of hooks
      */
-    static Class<?> loadClass(DesignRequest request, DesignLoader loader) throws DesignException {
+    static Class<?> loadClass(DesignRequest request, DesignClassLoader loader) throws DesignException {
         String name = request.name();
         String className = request.className();
         // Instrument the design's classes for line coverage. This must happen before any of them is loaded.
-        loader.lineCoverage().prepare(className, loader::ownClassFile);
+        loader.lineCoverage().instrumentReachableClasses(className, loader::ownClassFile);
         // Filter what the design prints to System.out and System.err.
         DesignOutput.intercept();
         Class<?> type;
@@ -88,12 +88,12 @@ final class DesignClassLoading {
      * read the user's classes and all superclasses of the design, since the design may inherit the hook from one of
      * pagetwin's classes.
      */
-    static LeakCheckCode analyseLeakCheck(Class<?> design, DesignLoader loader) {
+    static LeakCheckCode analyseLeakCheck(Class<?> design, DesignClassLoader loader) {
         Set<String> superclasses = new HashSet<>();
         for (Class<?> type = design; type != null; type = type.getSuperclass()) {
             superclasses.add(type.getName());
         }
-        return LeakCheckCode.of(
+        return LeakCheckCode.analyse(
                 design.getName(),
                 name -> superclasses.contains(name) ? loader.classFile(name) : loader.ownClassFile(name));
     }

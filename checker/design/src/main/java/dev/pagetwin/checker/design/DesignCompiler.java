@@ -56,7 +56,7 @@ final class DesignCompiler {
                     new StringWriter(), files, /* diagnosticListener= */ null, OPTIONS, /* classes= */ null, design);
             String packageName = packageOf(parseTask);
             String className = qualifiedName(packageName, DesignSource.simpleNameOf(file));
-            if (DesignLoader.isShared(className)) {
+            if (DesignClassLoader.isShared(className)) {
                 throw new BadInput(file + ": found the package " + packageName
                         + ", whose classes come from pagetwin's jar; give the design a package of its own");
             }
@@ -87,7 +87,7 @@ final class DesignCompiler {
             throws IOException {
         // If both the user and pagetwin's jar have a library, the user's version wins, as it does when the design runs.
         List<Path> classpath = new ArrayList<>(libraries);
-        classpath.addAll(ClassPath.of(DesignCompiler.class.getClassLoader()));
+        classpath.addAll(DesignClassPath.entriesOf(DesignCompiler.class.getClassLoader()));
         files.setLocationFromPaths(StandardLocation.CLASS_PATH, classpath);
         files.setLocationFromPaths(StandardLocation.SOURCE_PATH, List.of());
         files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));

@@ -37,7 +37,7 @@ final class DesignConstructors {
      *
      * @throws DesignException if an argument cannot be written as text
      */
-    static String format(Class<?> design, List<?> values) throws DesignException {
+    static String formatArguments(Class<?> design, List<?> values) throws DesignException {
         StringJoiner list = new StringJoiner(",", "(", ")").setEmptyValue("");
         for (Object value : values) {
             String text = value instanceof Enum<?> constant ? constant.name() : String.valueOf(value);
@@ -53,13 +53,13 @@ final class DesignConstructors {
     }
 
     /** Finds the public constructor for the parameters in a name such as {@code Pool(8,true)}. Exactly one must fit. */
-    static DesignInstantiator bind(Class<?> design, String name) throws DesignException {
+    static DesignInstantiator findMatching(Class<?> design, String name) throws DesignException {
         List<String> values = splitParameters(name);
         List<DesignInstantiator> matches = new ArrayList<>();
         for (Constructor<?> constructor : design.getConstructors()) {
             List<Object> arguments = parseArguments(constructor, values);
             if (arguments != null) {
-                matches.add(new DesignInstantiator(constructor, arguments, format(design, arguments)));
+                matches.add(new DesignInstantiator(constructor, arguments, formatArguments(design, arguments)));
             }
         }
         if (matches.size() == 1) {

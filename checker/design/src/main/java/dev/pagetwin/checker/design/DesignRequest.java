@@ -31,7 +31,7 @@ record DesignRequest(
 
     /** A request to reload a class that a JUnit test has already loaded, with the arguments of its constructor. */
     static DesignRequest forLoadedClass(Class<?> type, List<?> parameters) throws DesignException {
-        String name = type.getName() + DesignConstructors.format(type, parameters);
+        String name = type.getName() + DesignConstructors.formatArguments(type, parameters);
         return new DesignRequest(name, classpathOf(type), /* source= */ null, loaderOf(type));
     }
 
@@ -56,9 +56,9 @@ record DesignRequest(
     }
 
     /** Creates the design's class loader. The loader stays open, since the design may load classes at any step. */
-    DesignLoader newLoader() throws DesignException {
+    DesignClassLoader newLoader() throws DesignException {
         ClassLoader parent = testLoader != null ? testLoader : loaderOf(DesignRequest.class);
-        return new DesignLoader(className(), urls(classpath), parent);
+        return new DesignClassLoader(className(), urls(classpath), parent);
     }
 
     private static URL[] urls(List<Path> classpath) throws DesignException {

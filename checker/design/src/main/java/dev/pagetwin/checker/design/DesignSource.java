@@ -40,11 +40,11 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
     }
 
     /** Whether the name of a design is a Java file, with or without parameters: {@code src/Pool.java(8,true)}. */
-    public static boolean isNamedBy(String design) {
+    public static boolean namesJavaFile(String design) {
         return WITH_PARAMETERS.matcher(design).matches();
     }
 
-    /** The file in the name of a design that {@link #isNamedBy} accepts. */
+    /** The file in the name of a design that {@link #namesJavaFile} accepts. */
     public static Path fileIn(String design) {
         return Path.of(
                 design.substring(0, design.length() - parametersIn(design).length()));

@@ -59,7 +59,7 @@ final class DesignSourceTree extends ForwardingJavaFileManager<StandardJavaFileM
             return directory;
         }
         // The shared packages always come from pagetwin's jar, and never from the user's sources.
-        if (root == null || DesignLoader.isShared(packageName + ".")) {
+        if (root == null || DesignClassLoader.isShared(packageName + ".")) {
             return null;
         }
         return root.resolve(packageName.replace('.', '/'));

@@ -89,7 +89,7 @@ final class MissingClass {
         return files.stream()
                 .filter(file -> file.endsWith(".class"))
                 .map(file -> file.replaceFirst("\\.class$", "").replace('/', '.'))
-                .filter(name -> !DesignLoader.isShared(name))
+                .filter(name -> !DesignClassLoader.isShared(name))
                 .toList();
     }
 

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Guesses for the {@link DesignLoader} whether a class is the user's own, or belongs to a library that the user's
+ * Guesses for the {@link DesignClassLoader} whether a class is the user's own, or belongs to a library that the user's
  * design needs. A class counts as the user's own in any of these cases:
  *
  * <ul>
@@ -58,6 +58,6 @@ final class OwnClassDetector {
      * so a search of its bytes is enough.
      */
     private static boolean refersToPagetwin(URL classFile) {
-        return new String(DesignLoader.readBytes(classFile), StandardCharsets.ISO_8859_1).contains("dev/pagetwin/");
+        return new String(DesignClassLoader.readBytes(classFile), StandardCharsets.ISO_8859_1).contains("dev/pagetwin/");
     }
 }

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.design.inspect.Inspector;
-import dev.pagetwin.checker.design.inspect.TestStatics;
+import dev.pagetwin.checker.design.inspect.TestStaticsCheck;
 import dev.pagetwin.checker.design.lines.LineCoverage;
 import dev.pagetwin.checker.design.lines.StaticReads;
 import dev.pagetwin.checker.design.trace.HookRecorder;
@@ -39,7 +39,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The static methods load a design in three steps:
  *
  * <ol>
- *   <li>A new {@link DesignLoader} loads the class. It rewrites the bytecode to detect hangs, check locks and measure
+ *   <li>A new {@link DesignClassLoader} loads the class. It rewrites the bytecode to detect hangs, check locks and measure
  *       line coverage. A class that a JUnit test has already loaded is therefore loaded a second time.
  *   <li>{@link DesignConstructors} finds the constructor for the parameters in the design's name.
  *   <li>The {@link Inspector} runs the design on some workloads, to learn in which fields it keeps saved tags. Later
@@ -55,7 +55,7 @@ public final class UserDesign implements Design {
 
     private final List<Path> classpath;
     private final @Nullable DesignSource source;
-    private final DesignLoader loader;
+    private final DesignClassLoader loader;
     private final Class<? extends DesignHooks> type;
 
     /** The constructor's arguments as text, such as {@code (8,true)}; empty if there are none. */
@@ -66,7 +66,7 @@ public final class UserDesign implements Design {
     private final UserDesignBooter booter;
 
     private UserDesign(
-            DesignRequest request, DesignLoader loader, DesignInstantiator instantiator, boolean learnsLeaks)
+            DesignRequest request, DesignClassLoader loader, DesignInstantiator instantiator, boolean learnsLeaks)
             throws DesignException {
         this.classpath = List.copyOf(request.classpath());
         this.source = request.source();
@@ -78,12 +78,12 @@ public final class UserDesign implements Design {
         this.traits = DesignTraits.read(sample, loader.lineCoverage());
         this.inspector = new Inspector(
                 instantiator::newInstanceUnchecked,
-                loader.loaded,
+                loader.loadedClasses,
                 learnsLeaks,
                 traits.triesLocks(),
                 DesignClassLoading.analyseLeakCheck(type, loader));
-        TestStatics testStatics = watchStaticFields(type, loader, request.testLoader());
-        testStatics.check();
+        TestStaticsCheck testStatics = watchStaticFields(type, loader, request.testLoader());
+        testStatics.requireUnset();
         this.booter = new UserDesignBooter(type.getSimpleName() + argumentText, instantiator, inspector, testStatics);
         // The inspector has run the design without comparing it with the specification. The lines that have run so far
         // are thus not tested, and must not count as covered.
@@ -94,12 +94,12 @@ public final class UserDesign implements Design {
      * Prepares to detect a mistake of a JUnit test: setting a static field of the design. The test has its own copy of
      * the class, so the reloaded class would not see the new value.
      */
-    private static TestStatics watchStaticFields(Class<?> type, DesignLoader loader, @Nullable ClassLoader testLoader) {
+    private static TestStaticsCheck watchStaticFields(Class<?> type, DesignClassLoader loader, @Nullable ClassLoader testLoader) {
         if (testLoader == null) {
-            return TestStatics.NONE;
+            return TestStaticsCheck.NONE;
         }
-        StaticReads reads = StaticReads.of(type.getName(), loader::ownClassFile);
-        return TestStatics.of(reads, testLoader, loader.fresh(), loader.loaded);
+        StaticReads reads = StaticReads.search(type.getName(), loader::ownClassFile);
+        return TestStaticsCheck.learnDefaults(reads, testLoader, loader.newLoaderForSameDesign(), loader.loadedClasses);
     }
 
     /**
@@ -149,13 +149,13 @@ public final class UserDesign implements Design {
 
     /**
      * Loads a design without the inspector's workloads, so that no hook is called yet. Leaks in its fields then go
-     * unnoticed, so the result must not be used to decide PASS or FAIL. {@link Rehearsal} uses such a design, so that a
+     * unnoticed, so the result must not be used to decide PASS or FAIL. {@link DebuggerReplay} uses such a design, so that a
      * debugger's breakpoint in a hook stops in the counterexample and not in the workloads.
      *
      * @param testLoader the class loader of the JUnit test that has already loaded the design; null outside a test
      * @throws DesignException as {@link #load} does
      */
-    public static UserDesign uninspected(String name, List<Path> classpath, @Nullable ClassLoader testLoader)
+    public static UserDesign loadWithoutLeakCheck(String name, List<Path> classpath, @Nullable ClassLoader testLoader)
             throws DesignException {
         return load(new DesignRequest(name, classpath, /* source= */ null, testLoader), /* learnsLeaks= */ false);
     }
@@ -165,17 +165,17 @@ public final class UserDesign implements Design {
      *
      * @throws DesignException as {@link #of(Class, List)} does
      */
-    public static UserDesign uninspected(Class<?> type, List<?> parameters) throws DesignException {
+    public static UserDesign loadWithoutLeakCheck(Class<?> type, List<?> parameters) throws DesignException {
         return load(DesignRequest.forLoadedClass(type, parameters), /* learnsLeaks= */ false);
     }
 
     /** @param learnsLeaks whether the inspector runs its workloads */
     private static UserDesign load(DesignRequest request, boolean learnsLeaks) throws DesignException {
-        DesignLoader loader = request.newLoader();
+        DesignClassLoader loader = request.newLoader();
         Class<?> type = DesignClassLoading.loadClass(request, loader);
         try {
             DesignClassLoading.requireAllHooks(type);
-            return new UserDesign(request, loader, DesignConstructors.bind(type, request.name()), learnsLeaks);
+            return new UserDesign(request, loader, DesignConstructors.findMatching(type, request.name()), learnsLeaks);
         } catch (DesignException | BadInput e) {
             throw e;
         } catch (Throwable e) {
@@ -211,7 +211,7 @@ public final class UserDesign implements Design {
      * These jars are left out if the design has needed no class from any jar.
      */
     public List<Path> classpath() {
-        Stream<Path> inherited = ClassPath.of(loader.getParent()).stream()
+        Stream<Path> inherited = DesignClassPath.entriesOf(loader.getParent()).stream()
                 .filter(entry -> loader.usesJars() || Files.isDirectory(entry));
         return Stream.concat(classpath.stream(), inherited).toList();
     }
@@ -311,7 +311,7 @@ public final class UserDesign implements Design {
     /** The names of the design's {@code @Sometimes} methods: conditions that its author expects a run to reach. */
     @Override
     public List<String> conditionsToReach() {
-        return inspector.sometimes();
+        return inspector.conditionsToReach();
     }
 
     @Override
@@ -322,13 +322,13 @@ public final class UserDesign implements Design {
     /** The caveats that a PASS lists as "not tested". */
     @Override
     public List<String> notTestedRemarks() {
-        return inspector.reservations();
+        return inspector.notTestedRemarks();
     }
 
     /** The parts of the design that were not tested, and that turn a PASS into INCONCLUSIVE. */
     @Override
     public List<String> untestedParts() {
-        List<String> untested = new ArrayList<>(inspector.untested());
+        List<String> untested = new ArrayList<>(inspector.untestedParts());
         if (traits.scrubs() && managesTagStorage()) {
             untested.add("the hooks for tag storage never run, since scrubs() needs tag storage for every page");
         }
@@ -338,7 +338,7 @@ public final class UserDesign implements Design {
     /** Advice on how to get the {@link #untestedParts} tested. */
     @Override
     public List<String> adviceForUntestedParts() {
-        return inspector.remedy();
+        return inspector.adviceForUntestedParts();
     }
 
     @Override
@@ -353,7 +353,7 @@ public final class UserDesign implements Design {
      */
     @Override
     public RuntimeException exceptionForUnrepeatedFailure() {
-        Set<String> linesWithIdentityHashes = loader.identityHashes;
+        Set<String> linesWithIdentityHashes = loader.linesWithIdentityHashes;
         String suspects = linesWithIdentityHashes.isEmpty()
                 ? ""
                 : " at " + Phrases.first(SUSPECT_LINES_SHOWN, List.copyOf(linesWithIdentityHashes));

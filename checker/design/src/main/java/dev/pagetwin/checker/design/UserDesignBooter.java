@@ -2,8 +2,8 @@ package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.design.inspect.Inspector;
-import dev.pagetwin.checker.design.inspect.TestStatics;
-import dev.pagetwin.checker.design.inspect.Wiring;
+import dev.pagetwin.checker.design.inspect.TestStaticsCheck;
+import dev.pagetwin.checker.design.inspect.HookWiring;
 import dev.pagetwin.checker.design.trace.HookRecorder;
 import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param testStatics detects that a JUnit test has set a static field of the design
  */
 record UserDesignBooter(
-        String designName, DesignInstantiator instantiator, Inspector inspector, TestStatics testStatics) {
+        String designName, DesignInstantiator instantiator, Inspector inspector, TestStaticsCheck testStatics) {
     /**
      * Boots a kernel whose calls of the design go through the recorder, if there is one.
      *
@@ -36,7 +36,7 @@ record UserDesignBooter(
      */
     Kernel boot(Bounds bounds, @Nullable HookRecorder recorder) {
         // A JUnit test may have set a static field after the design was loaded.
-        testStatics.check();
+        testStatics.requireUnset();
         DesignHooks design = instantiator.newInstanceUnchecked();
         try {
             HangDetector.resetBudget(Reference.geometry(bounds));
@@ -59,7 +59,7 @@ record UserDesignBooter(
         List<Object> services = new ArrayList<>();
         DesignHooks calledHooks = recorder == null ? design : recorder.wrap(design, services::add);
         // Paths is the table of the kernel's code paths. Replace the paths that must call the design's hooks.
-        Paths paths = Wiring.paths(calledHooks, design.getClass(), services::add);
+        Paths paths = HookWiring.paths(calledHooks, design.getClass(), services::add);
         // A design without ArchHooks gets the reference's hooks for saving and restoring tags.
         ArchHooks archHooks = calledHooks instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile());
         // Every page frame starts with non-zero tags, to expose a design that relies on zero tags in a new frame.

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.design.lines.LineHits;
-import dev.pagetwin.checker.design.trace.FieldWrites;
+import dev.pagetwin.checker.design.trace.FieldWriteFinder;
 import dev.pagetwin.checker.design.trace.HookRecorder;
 import dev.pagetwin.checker.model.code.CallTracer;
 import dev.pagetwin.checker.model.code.DesignProbe;
@@ -40,12 +40,12 @@ final class UserProbe implements DesignProbe {
 
     @Override
     public @Nullable String findLineOfChange(String hook, FieldChange change) {
-        return FieldWrites.lineOf(design.type(), hook, change);
+        return FieldWriteFinder.lineOf(design.type(), hook, change);
     }
 
     @Override
     public void showOutputOf(Runnable steps) {
-        DesignOutput.show(steps);
+        DesignOutput.rerunAndPrint(steps);
     }
 
     @Override

@@ -16,12 +16,12 @@ class ClassPathTest {
     @Test
     void aWildcardWithoutJarsNeverBecomesAPath() {
         String text = empty + "/*" + File.pathSeparator + "missing";
-        assertThat(ClassPath.parse(text)).containsExactly(Path.of("missing"));
+        assertThat(DesignClassPath.parse(text)).containsExactly(Path.of("missing"));
     }
 
     @Test
     void aWildcardAloneMustMatchAJar() {
-        assertThatThrownBy(() -> ClassPath.parse(empty + "/*"))
+        assertThatThrownBy(() -> DesignClassPath.parse(empty + "/*"))
                 .isInstanceOf(BadInput.class)
                 .hasMessageContaining("has no jar");
     }

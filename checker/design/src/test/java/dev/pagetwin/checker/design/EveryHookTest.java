@@ -2,7 +2,7 @@ package dev.pagetwin.checker.design;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.design.inspect.Wiring;
+import dev.pagetwin.checker.design.inspect.HookWiring;
 import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
 import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
@@ -89,7 +89,7 @@ class EveryHookTest {
             Kernel kernel = Reference.bootWithStaleTags(
                     bounds,
                     hooks instanceof ArchHooks tags ? tags : Reference.hooks(bounds.profile()),
-                    Wiring.paths(hooks, type, service -> {}));
+                    HookWiring.paths(hooks, type, service -> {}));
             LiveRun run = new LiveRun(new Twin(bounds, kernel, Compare.REFINEMENT, RunObserver.NONE));
             planned.script().accept(run.skippingInvariantsWhileEqual().limitedTo(planned.maxSteps()));
             assertThat(run.divergence()).isNull();

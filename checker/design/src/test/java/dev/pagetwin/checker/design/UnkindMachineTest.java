@@ -34,7 +34,7 @@ class UnkindMachineTest {
     private static Design design(String name) throws Exception {
         return UserDesign.load(
                 "outside.UnkindDesigns$" + name,
-                UserDesign.uninspected(UnkindDesigns.InPlace.class, List.of()).classpath());
+                UserDesign.loadWithoutLeakCheck(UnkindDesigns.InPlace.class, List.of()).classpath());
     }
 
     private static Stream<PlannedRun> runs(Design design, List<SeededBugRun> bugRuns, long seed) {

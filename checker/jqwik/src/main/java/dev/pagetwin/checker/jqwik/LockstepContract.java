@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.design.Rehearsal;
+import dev.pagetwin.checker.design.DebuggerReplay;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexamples;
@@ -223,7 +223,7 @@ public abstract class LockstepContract {
         List<Path> files = JunitCheck.files(counterexamples(), SUFFIXES);
         // Loading a design calls its hooks thousands of times. So first replay the files on a copy that is loaded
         // without those calls. A debugger's breakpoint in a hook then stops in the counterexample.
-        Rehearsal.of(() -> UserDesign.uninspected(design(), parameters()), files);
+        DebuggerReplay.replayInAdvance(() -> UserDesign.loadWithoutLeakCheck(design(), parameters()), files);
         Design design = LockstepChains.load(design(), parameters());
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", reports());
         check.run(context -> new FileCheck(design, chains().compare(), context).run(files));

@@ -2,9 +2,9 @@ package dev.pagetwin.checker.cli.options;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Progress;
-import dev.pagetwin.checker.design.ClassPath;
+import dev.pagetwin.checker.design.DesignClassPath;
 import dev.pagetwin.checker.design.DesignSource;
-import dev.pagetwin.checker.design.Rehearsal;
+import dev.pagetwin.checker.design.DebuggerReplay;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.check.ClusterAndDesignName;
@@ -89,13 +89,13 @@ public final class DesignOptions {
     }
 
     private static boolean isJavaFile(String designName) {
-        return DesignSource.isNamedBy(designName);
+        return DesignSource.namesJavaFile(designName);
     }
 
     /** The jars and directories of all {@code --classpath} options. */
     private List<Path> classpathEntries() {
         return classpath.stream()
-                .flatMap(text -> ClassPath.parse(text).stream())
+                .flatMap(text -> DesignClassPath.parse(text).stream())
                 .toList();
     }
 
@@ -219,7 +219,7 @@ public final class DesignOptions {
      */
     public List<Path> watchedPaths() {
         List<Path> paths = new ArrayList<>();
-        classpath.forEach(text -> paths.addAll(ClassPath.places(text)));
+        classpath.forEach(text -> paths.addAll(DesignClassPath.pathsToWatch(text)));
         if (isJavaFile(singleName())) {
             DesignSource.requireCompilable(DesignSource.fileIn(singleName()));
             paths.add(DesignSource.fileIn(singleName()));
@@ -233,11 +233,11 @@ public final class DesignOptions {
     /**
      * Replays these step files once on a user's design, before the design is loaded for the real run. This helps a user
      * who has set a breakpoint in the design. Loading calls the design's methods thousands of times, so without this
-     * replay the debugger would stop during loading, and not in the steps of interest. See {@link Rehearsal}.
+     * replay the debugger would stop during loading, and not in the steps of interest. See {@link DebuggerReplay}.
      */
     public void rehearse(List<Path> files) {
         if (names.size() == 1 && !isBuiltIn(singleName())) {
-            Rehearsal.of(() -> UserDesign.uninspected(className(), runtimeClasspath(), /* testLoader= */ null), files);
+            DebuggerReplay.replayInAdvance(() -> UserDesign.loadWithoutLeakCheck(className(), runtimeClasspath(), /* testLoader= */ null), files);
         }
     }
 

@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * blocking, or depending on chance. A guard is code that runs in place of a call of the JDK, such as
  * {@code System.exit}.
  *
- * <p>{@link #ALL} lists every {@link CallGuard}. {@link GuardingMethod} and {@link CountingMethod} rewrite the
+ * <p>{@link #ALL} lists every {@link CallGuard}. {@link CallGuardingVisitor} and {@link WorkCountingVisitor} rewrite the
  * design's bytecode so that it calls the public methods of this class. They name those methods in strings.
  */
 public final class CallGuards {
@@ -26,7 +26,7 @@ public final class CallGuards {
             new CallGuard(System.class, "exit", call -> exit(call.name())),
             new CallGuard(Runtime.class, "exit|halt", call -> exit(call.name())));
 
-    static final List<CallGuard> ALL = Stream.of(EXITS, Locks.GUARDS, Waits.GUARDS, Refusals.GUARDS)
+    static final List<CallGuard> ALL = Stream.of(EXITS, LockGuards.GUARDS, WaitGuards.GUARDS, NondeterminismGuards.GUARDS)
             .flatMap(List::stream)
             .toList();
 
@@ -62,7 +62,7 @@ public final class CallGuards {
         Object call(Object[] arguments) throws Throwable {
             GuardedCall call = new GuardedCall(method, original, Arrays.asList(arguments), place);
             // If the user's subclass overrides the method, the call goes to the user's code and needs no guard.
-            return call.isOverridden() ? call.proceed() : guard.replacement().run(call);
+            return call.isImplementedByUser() ? call.proceed() : guard.replacement().run(call);
         }
     }
 
@@ -86,7 +86,7 @@ public final class CallGuards {
      * @throws RuntimeException always, to end the test without a verdict
      */
     public static void refuse(String message) {
-        throw Refusals.refuse(message);
+        throw NondeterminismGuards.refuse(message);
     }
 
     /**

@@ -8,7 +8,7 @@ import java.nio.charset.Charset;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Suppresses what a design prints, since a search runs each hook millions of times. For a report, {@link #show} repeats
+ * Suppresses what a design prints, since a search runs each hook millions of times. For a report, {@link #rerunAndPrint} repeats
  * the failing steps and lets their output through.
  *
  * <p>The class replaces {@code System.out} and {@code System.err}. A write counts as the design's if one of the
@@ -20,7 +20,7 @@ public final class DesignOutput {
     /** A hook that prints in an endless loop must not flood the terminal. */
     private static final int MAX_BYTES = 1 << 20;
 
-    /** Collects the design's output while this thread is in {@link #show}; null otherwise. */
+    /** Collects the design's output while this thread is in {@link #rerunAndPrint}; null otherwise. */
     private static final ThreadLocal<@Nullable ByteArrayOutputStream> RECORDING = new ThreadLocal<>();
 
     private static volatile boolean anyDesignPrints;
@@ -38,7 +38,7 @@ public final class DesignOutput {
     }
 
     /** Repeats steps that have run in this process, and writes what the design prints in them to standard error. */
-    public static void show(Runnable steps) {
+    public static void rerunAndPrint(Runnable steps) {
         if (!anyDesignPrints) {
             return;
         }

@@ -18,16 +18,16 @@ import org.objectweb.asm.Type;
  * passes through three visitors:
  *
  * <ol>
- *   <li>{@link GuardingMethod} redirects calls to guards. A <em>guard</em> ({@link CallGuard}) is code that runs in
+ *   <li>{@link CallGuardingVisitor} redirects calls to guards. A <em>guard</em> ({@link CallGuard}) is code that runs in
  *       place of a JDK method such as {@code System.exit}. The call becomes an {@code invokedynamic}, which
  *       {@link CallGuards#link} connects to the guard. This visitor also inserts <em>refusals</em>. A refusal is a call
  *       that ends the test with a message. It is placed before {@code new Random()}, {@code System.in} and the like.
- *   <li>{@link LockingMethod} reports each use of {@code synchronized} to pagetwin's checks of locking. Libraries skip
+ *   <li>{@link MonitorReportingVisitor} reports each use of {@code synchronized} to pagetwin's checks of locking. Libraries skip
  *       this visitor.
- *   <li>{@link CountingMethod} counts the method's work, to detect hangs.
+ *   <li>{@link WorkCountingVisitor} counts the method's work, to detect hangs.
  * </ol>
  *
- * <p>A class file from before Java 7 cannot have {@code invokedynamic}, and passes only through {@link CountingMethod}.
+ * <p>A class file from before Java 7 cannot have {@code invokedynamic}, and passes only through {@link WorkCountingVisitor}.
  */
 public final class GuardWriter extends ClassVisitor {
     /** The position of the major version in a class file. */
@@ -75,7 +75,7 @@ public final class GuardWriter extends ClassVisitor {
     public MethodVisitor visitMethod(
             int access, String name, String descriptor, String signature, String[] exceptions) {
         // Each visitor passes its output to the next one, so the chain is built from its end.
-        MethodVisitor counting = new CountingMethod(super.visitMethod(access, name, descriptor, signature, exceptions));
+        MethodVisitor counting = new WorkCountingVisitor(super.visitMethod(access, name, descriptor, signature, exceptions));
         boolean hasInvokeDynamic = original.readUnsignedShort(MAJOR_VERSION_OFFSET) >= Opcodes.V1_7;
         if (!hasInvokeDynamic) {
             return counting;
@@ -83,8 +83,8 @@ public final class GuardWriter extends ClassVisitor {
         // The lock checks cover only the user's monitors, not the monitors inside a library.
         MethodVisitor locking = inLibrary
                 ? counting
-                : new LockingMethod(counting, original.getClassName(), sourceFile, access, name, descriptor);
-        return new GuardingMethod(locking, this, name);
+                : new MonitorReportingVisitor(counting, original.getClassName(), sourceFile, access, name, descriptor);
+        return new CallGuardingVisitor(locking, this, name);
     }
 
     /** The index of a method's guard in {@link CallGuards#ALL}, if it has a guard. */

@@ -31,7 +31,7 @@ record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> 
     }
 
     /** The first argument after the receiver if it is an {@code int}, such as a number of permits; else 1. */
-    int count() {
+    int intArgumentOrOne() {
         return arguments.size() > 1 && arguments.get(1) instanceof Integer count ? count : 1;
     }
 
@@ -55,7 +55,7 @@ record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> 
      * Whether the call goes to the user's own implementation of the method, such as {@code lock()} of a lock class that
      * the user wrote. That code is rewritten itself, and needs no guard.
      */
-    boolean isOverridden() throws NoSuchMethodException {
+    boolean isImplementedByUser() throws NoSuchMethodException {
         int kind = method.getReferenceKind();
         Class<?> implementer = method.getDeclaringClass();
         boolean isVirtual = kind == MethodHandleInfo.REF_invokeVirtual || kind == MethodHandleInfo.REF_invokeInterface;

@@ -99,7 +99,7 @@ public final class JavaLocks implements StepGuard {
     // ---- for the design's rewritten classes
 
     /** Called before the design tries a lock of the JDK. Returns whether the try must fail. */
-    public static boolean isBusy(Object lock, String place) {
+    public static boolean mustTrylockFail(Object lock, String place) {
         JavaLocks locks = IN_STEP.get();
         if (locks == null) {
             return false;
@@ -115,7 +115,7 @@ public final class JavaLocks implements StepGuard {
      * @param shared whether the lock was taken for reading
      * @param waits false for a trylock, which cannot deadlock
      */
-    public static void locked(Object lock, String place, boolean shared, boolean waits) {
+    public static void reportLocked(Object lock, String place, boolean shared, boolean waits) {
         JavaLocks locks = IN_STEP.get();
         if (locks != null) {
             Key key = new Key(locks.wholeLock.apply(lock), /* monitor= */ false);
@@ -125,7 +125,7 @@ public final class JavaLocks implements StepGuard {
     }
 
     /** Called when the design has released a lock of the JDK. */
-    public static void unlocked(Object lock) {
+    public static void reportUnlocked(Object lock) {
         JavaLocks locks = IN_STEP.get();
         if (locks != null) {
             locks.dropExitedMonitors();

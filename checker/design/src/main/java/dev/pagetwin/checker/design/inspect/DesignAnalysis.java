@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param leakRule null if the design has no hooks for saving tags, or was loaded without learning about leaks
  */
 record DesignAnalysis(
-        StaticState statics,
+        StaticStateCheck statics,
         List<Class<?>> userClasses,
         PropertyMethods alwaysMethods,
         PropertyMethods sometimesMethods,

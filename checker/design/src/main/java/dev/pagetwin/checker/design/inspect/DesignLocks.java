@@ -2,7 +2,7 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.design.guard.JavaLocks;
 import dev.pagetwin.checker.design.guard.JavaLocks.Key;
-import dev.pagetwin.checker.design.inspect.copy.ReadWriteLocks;
+import dev.pagetwin.checker.design.inspect.copy.ReadWriteLockSerializer;
 import dev.pagetwin.checker.design.inspect.graph.JdkInternals;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.guard.LockOrderWords;
@@ -53,7 +53,7 @@ final class DesignLocks {
      * which this method finds by serialising the object.
      */
     private Object wholeLock(Object lock) {
-        if (!ReadWriteLocks.covers(lock.getClass())) {
+        if (!ReadWriteLockSerializer.covers(lock.getClass())) {
             return lock;
         }
         return synchronizers.computeIfAbsent(lock, half -> {

@@ -49,7 +49,7 @@ final class FieldPaths {
             ObjectAtPath next = queue.remove();
             if (visitor.test(next.path(), next.object()) && seen.add(next.object())) {
                 String path = next.path().length() > MAX_PATH ? field.getName() + "...#" + seen.size() : next.path();
-                children(next.object(), (suffix, child) -> enqueue.accept(path + suffix, child));
+                forEachPart(next.object(), (suffix, child) -> enqueue.accept(path + suffix, child));
             }
         }
     }
@@ -60,14 +60,14 @@ final class FieldPaths {
     }
 
     /** Visits the parts of an object, each with the suffix that leads to it. */
-    private static void children(Object object, BiConsumer<String, @Nullable Object> visitor) {
-        if (ObjectText.hasFields(object)) {
+    private static void forEachPart(Object object, BiConsumer<String, @Nullable Object> visitor) {
+        if (ObjectText.isDescribedByFields(object)) {
             ReflectedClasses.fields(object.getClass())
                     .forEach(field -> visitor.accept("." + field.getName(), ReflectedClasses.read(field, object)));
         } else if (isTable(object)) {
-            for (TableEntry entry : TableEntry.of(object)) {
+            for (TableEntry entry : TableEntry.entriesOf(object)) {
                 // The entry of a set has only a key.
-                visitor.accept(suffix(entry), entry.value() == null ? entry.key() : entry.value());
+                visitor.accept(pathSuffixOf(entry), entry.value() == null ? entry.key() : entry.value());
             }
             // A subclass of a table may have fields of its own.
             DirectReferences.userFieldsOfContainer(object)
@@ -89,12 +89,12 @@ final class FieldPaths {
 
     /** Whether the object is a map or a set that is described by its entries, and not by its fields. */
     static boolean isTable(Object object) {
-        return !ObjectText.hasFields(object)
-                && (object instanceof Map || object instanceof Set || EclipseTable.of(object.getClass()) != null);
+        return !ObjectText.isDescribedByFields(object)
+                && (object instanceof Map || object instanceof Set || EclipseTable.forClass(object.getClass()) != null);
     }
 
     /** The end of an entry's path: the key in braces for a set, or in brackets for a map. */
-    static String suffix(TableEntry entry) {
+    static String pathSuffixOf(TableEntry entry) {
         String key = ObjectText.of(entry.key());
         return entry.value() == null ? "{" + key + "}" : "[" + key + "]";
     }

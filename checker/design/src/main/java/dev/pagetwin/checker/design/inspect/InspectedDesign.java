@@ -94,7 +94,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     /** Reports the leaks that the design finds itself, and then the leaks that the {@link LeakRule} finds. */
     @Override
     public void leakedTags(Consumer<String> report) {
-        analysis.statics().check();
+        analysis.statics().requireUnchanged();
         statefulHooks.forEach(hooks -> hooks.leakedTags(report));
         LeakRule leakRule = analysis.leakRule();
         if (leakRule != null) {

@@ -53,7 +53,7 @@ public final class Inspector {
 
     /**
      * Messages about failures of the design outside any kernel step, such as in its {@code save} method. No sequence of
-     * steps reproduces these failures, so they are reported through {@link #untested}.
+     * steps reproduces these failures, so they are reported through {@link #untestedParts}.
      */
     private final Set<String> failuresOutsideSteps = new CopyOnWriteArraySet<>();
 
@@ -75,8 +75,8 @@ public final class Inspector {
             boolean triesLocks,
             LeakCheckCode leakCheck) {
         this.designFactory = designFactory;
-        StaticState statics = new StaticState(loadedClasses);
-        statics.check();
+        StaticStateCheck statics = new StaticStateCheck(loadedClasses);
+        statics.requireUnchanged();
         DesignHooks sample = designFactory.get();
         PropertyMethods always = new PropertyMethods(sample.getClass(), Always.class);
         PropertyMethods sometimes = new PropertyMethods(sample.getClass(), Sometimes.class);
@@ -87,7 +87,7 @@ public final class Inspector {
                 : null;
         this.ownLeakCheck = new OwnLeakCheck(leakCheck);
         // Check again, now that learning has run the design's code.
-        statics.check();
+        statics.requireUnchanged();
         List<Class<?>> userClasses = loadedClasses.stream()
                 .sorted(Comparator.comparing(Class::getName))
                 .toList();
@@ -123,7 +123,7 @@ public final class Inspector {
         kernel.tagAccess().findLostBuffersBy(inspected::hasLostAnyBuffer);
         // The kernel may let a hook read stale page flags, as in a race, unless the hook has taken a lock of its own. A
         // change of this hash of the design's fields and locks tells the kernel that the hook may have done so.
-        kernel.tagAccess().staleFlags().watch(() -> LockState.hash(design, analysis.userClasses()));
+        kernel.tagAccess().staleFlags().watch(() -> LockStateHash.hash(design, analysis.userClasses()));
     }
 
     /**
@@ -145,7 +145,7 @@ public final class Inspector {
     }
 
     /** The names of the design's {@link Sometimes} methods. */
-    public List<String> sometimes() {
+    public List<String> conditionsToReach() {
         return analysis.sometimesMethods().names();
     }
 
@@ -156,7 +156,7 @@ public final class Inspector {
                 leakRule == null
                         ? List.of("the design saves no tags, so no leaks were looked for in its fields")
                         : leakRule.notes());
-        notes.addAll(reservations());
+        notes.addAll(notTestedRemarks());
         List<String> propertyNames = Stream.concat(analysis.alwaysMethods().names().stream(), analysis.sometimesMethods().names().stream())
                 .toList();
         if (!propertyNames.isEmpty()) {
@@ -174,7 +174,7 @@ public final class Inspector {
     }
 
     /** The leaks that a PASS does not rule out, for its "not tested" list. */
-    public List<String> reservations() {
+    public List<String> notTestedRemarks() {
         List<String> reservations = new ArrayList<>();
         List<Field> checkedOnlyByDesign = new ArrayList<>(fieldsWithPossibleLeaks());
         checkedOnlyByDesign.removeAll(fieldsWithoutLeakCheck());
@@ -199,7 +199,7 @@ public final class Inspector {
      * The reasons why the design cannot pass: its failures outside any step, and the fields that nothing checks for
      * leaks.
      */
-    public List<String> untested() {
+    public List<String> untestedParts() {
         List<String> untested = new ArrayList<>(failuresOutsideSteps);
         List<Field> fieldsWithoutLeakCheck = fieldsWithoutLeakCheck();
         if (!fieldsWithoutLeakCheck.isEmpty()) {
@@ -210,11 +210,11 @@ public final class Inspector {
     }
 
     /** The code that the design must add for its leaks to be judged; empty if it needs none. */
-    public List<String> remedy() {
+    public List<String> adviceForUntestedParts() {
         List<Field> fieldsWithoutLeakCheck = fieldsWithoutLeakCheck();
         return fieldsWithoutLeakCheck.isEmpty()
                 ? List.of()
-                : OwnLeakCheck.template(designClass, LeakRule.names(fieldsWithoutLeakCheck));
+                : OwnLeakCheck.adviceWithTemplate(designClass, LeakRule.names(fieldsWithoutLeakCheck));
     }
 
     /**
@@ -222,7 +222,7 @@ public final class Inspector {
      * {@code leakedTags}.
      */
     private List<Field> fieldsWithoutLeakCheck() {
-        return ownLeakCheck.uncovered(designClass, fieldsWithPossibleLeaks());
+        return ownLeakCheck.uncoveredFields(designClass, fieldsWithPossibleLeaks());
     }
 
     /** The fields in which the {@link LeakRule} cannot tell a leak from a pool, including the fields with leftovers. */

@@ -114,7 +114,7 @@ final class LeakRuleLearner {
                 .forEach(containerFields::add);
         trials.forEach(trial -> placesUsedInTrials.addAll(trial.usedPlaces()));
         for (Place place : placesThatCouldLeak(trials)) {
-            learnLimit(place, TrialsByUsage.of(place, trials, this::rerunWithOtherTags));
+            learnLimit(place, TrialsByUsage.group(place, trials, this::rerunWithOtherTags));
         }
         findOwnAllocators(trials);
     }
@@ -178,7 +178,7 @@ final class LeakRuleLearner {
      */
     private void findOwnAllocators(List<LeakTrial> trials) {
         boolean hasLimitedCapacity = trials.stream().anyMatch(LeakTrial::ranOutOfCapacity);
-        for (Place place : FixedPools.of(designFactory, hasLimitedCapacity)) {
+        for (Place place : OwnAllocatorFinder.findPlaces(designFactory, hasLimitedCapacity)) {
             if (!limits.containsKey(place)) {
                 fieldsThatCanHideLeaks.add(place.field());
             }

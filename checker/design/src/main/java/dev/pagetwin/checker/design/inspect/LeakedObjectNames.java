@@ -49,7 +49,7 @@ final class LeakedObjectNames {
         if (leakedObjects.contains(object)) {
             // Print the object's fields too: an index in a list says little, but a field may name the slot. A set's
             // member is an exception, since its path already shows its fields.
-            boolean printsFields = !FieldPaths.isSetMember(path) && ObjectText.hasFields(object);
+            boolean printsFields = !FieldPaths.isSetMember(path) && ObjectText.isDescribedByFields(object);
             detailsByPath.putIfAbsent(path, printsFields ? " = " + ObjectText.of(object) : "");
             return false;
         }
@@ -61,10 +61,10 @@ final class LeakedObjectNames {
 
     /** Looks for leaked objects among the keys of a table, which the walk does not visit. */
     private void recordLeakedKeys(String tablePath, Object table) {
-        for (TableEntry entry : TableEntry.of(table)) {
+        for (TableEntry entry : TableEntry.entriesOf(table)) {
             Object key = entry.key();
             if (key != null && leakedObjects.contains(key)) {
-                detailsByPath.put(tablePath + FieldPaths.suffix(entry), "");
+                detailsByPath.put(tablePath + FieldPaths.pathSuffixOf(entry), "");
             }
         }
     }

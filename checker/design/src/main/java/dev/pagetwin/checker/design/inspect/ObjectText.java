@@ -47,13 +47,13 @@ public final class ObjectText {
             return "null";
         }
         if (isPrimitiveArray(object)) {
-            return elements(object, 0, Array.getLength(object));
+            return formatElements(object, 0, Array.getLength(object));
         }
-        if (isValue(object)) {
+        if (isPrintedWhole(object)) {
             return formatValue(object);
         }
         List<String> parts = new ArrayList<>();
-        if (depth > 0 && hasFields(object)) {
+        if (depth > 0 && isDescribedByFields(object)) {
             for (Field field : ReflectedClasses.fields(object.getClass())) {
                 Object value = ReflectedClasses.read(field, object);
                 parts.add(field.getName() + "=" + of(value, depth - 1));
@@ -85,7 +85,7 @@ public final class ObjectText {
     }
 
     /** A range of an array of primitives. */
-    static String elements(Object array, int from, int to) {
+    static String formatElements(Object array, int from, int to) {
         if (from == to) {
             return "empty";
         }
@@ -99,7 +99,7 @@ public final class ObjectText {
     }
 
     /** Whether the object is printed whole, as a number is. */
-    static boolean isValue(Object object) {
+    static boolean isPrintedWhole(Object object) {
         boolean printsValue = object instanceof Number
                 || object instanceof CharSequence
                 || object instanceof Boolean
@@ -115,7 +115,7 @@ public final class ObjectText {
      * except the collections of the JDK and of libraries, and their subclasses. A collection that the user wrote
      * from scratch is described by its fields, since its iterator may be wrong.
      */
-    static boolean hasFields(Object object) {
+    static boolean isDescribedByFields(Object object) {
         // Find the nearest superclass that is not part of the design's code.
         Class<?> base = object.getClass();
         while (base != null && CodeOrigin.isInDesign(base)) {

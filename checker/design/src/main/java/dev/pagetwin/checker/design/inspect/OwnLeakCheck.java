@@ -23,7 +23,7 @@ final class OwnLeakCheck {
      * and can report something, it is trusted with all fields of its class and superclasses. Fields that a subclass
      * adds stay uncovered.
      */
-    List<Field> uncovered(Class<?> design, List<Field> fields) {
+    List<Field> uncoveredFields(Class<?> design, List<Field> fields) {
         if (!code.canReport() || fields.stream().map(Field::getName).noneMatch(code.fieldsRead()::contains)) {
             return fields;
         }
@@ -38,7 +38,7 @@ final class OwnLeakCheck {
     }
 
     /** The lines that tell the author how to judge these fields. */
-    static List<String> template(Class<?> design, String fields) {
+    static List<String> adviceWithTemplate(Class<?> design, String fields) {
         return """
                 Here a leak looks like memory that is kept for reuse.
                 Add this to %1$s, and count the entries in the field itself:

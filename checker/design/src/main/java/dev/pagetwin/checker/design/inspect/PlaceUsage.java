@@ -6,7 +6,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * How a design (the implementation under test) manages the objects at one {@link Place}, such as the values of one of
- * its maps. {@link #of} reads this from the object counts of one {@link LeakTrial}.
+ * its maps. {@link #classify} reads this from the object counts of one {@link LeakTrial}.
  */
 enum PlaceUsage {
     /** The number of objects does not depend on the number of pages. */
@@ -27,7 +27,7 @@ enum PlaceUsage {
      * @param isObjectPerSlotALeak is asked if the place keeps one object for each swap slot that was ever used. The
      *     counts of a single trial cannot tell whether that is a leak, or a table that is indexed by slot
      */
-    static PlaceUsage of(LeakTrial trial, Place place, BooleanSupplier isObjectPerSlotALeak) {
+    static PlaceUsage classify(LeakTrial trial, Place place, BooleanSupplier isObjectPerSlotALeak) {
         if (trial.endlesslyGrowing().contains(place)) {
             return LEAKED;
         }

@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Hashes an object graph so that the result is the same in different class loaders. The hash covers values and the
- * names of classes, but no addresses. {@link TestStatics} uses it to compare a static field with its copy in a reloaded
+ * names of classes, but no addresses. {@link TestStaticsCheck} uses it to compare a static field with its copy in a reloaded
  * class.
  */
 final class PortableHash {
@@ -69,7 +69,7 @@ final class PortableHash {
     private static void forEachChild(Object parent, ObjLongConsumer<@Nullable Object> visitor) {
         boolean ordered = parent instanceof LinkedHashMap || parent instanceof LinkedHashSet;
         if (!ordered && (parent instanceof Map || parent instanceof Set)) {
-            for (TableEntry entry : TableEntry.of(parent)) {
+            for (TableEntry entry : TableEntry.entriesOf(parent)) {
                 long label = ObjectHash.deep(entry.key(), /* design= */ null);
                 visitor.accept(entry.key(), label);
                 visitor.accept(entry.value(), ~label);

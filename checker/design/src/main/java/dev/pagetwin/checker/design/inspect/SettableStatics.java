@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finds the static fields that a design (the implementation under test) may read, and through which a JUnit test could
- * therefore try to configure it. {@link TestStatics} then checks that the test has not set them.
+ * therefore try to configure it. {@link TestStaticsCheck} then checks that the test has not set them.
  */
 final class SettableStatics {
     private SettableStatics() {}

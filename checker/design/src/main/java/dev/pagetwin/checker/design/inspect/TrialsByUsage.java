@@ -33,7 +33,7 @@ final class TrialsByUsage {
      * @param rerunWithOtherTags repeats the trial of a variant with other tags. If a field then has other values, the
      *     field holds tags
      */
-    static TrialsByUsage of(
+    static TrialsByUsage group(
             Place place, List<LeakTrial> trials, Function<WorkloadVariant, LeakTrial> rerunWithOtherTags) {
         boolean allocatesTagBuffers = trials.stream().anyMatch(LeakTrial::hasAllocatedTagBuffer);
         boolean isEverFreed = trials.stream().anyMatch(trial -> frees(trial, place));
@@ -42,7 +42,7 @@ final class TrialsByUsage {
             BooleanSupplier holdsTags = () -> trial.differsIn(place.field(), rerunWithOtherTags.apply(trial.variant()));
             BooleanSupplier isObjectPerSlotALeak =
                     () -> isEverFreed || (allocatesTagBuffers && holdsTags.getAsBoolean());
-            PlaceUsage usage = PlaceUsage.of(trial, place, isObjectPerSlotALeak);
+            PlaceUsage usage = PlaceUsage.classify(trial, place, isObjectPerSlotALeak);
             // After a failed trylock the design may free its objects late, which distorts the counts. So keep a trial
             // with failing trylocks only if it shows a leak.
             if (usage == PlaceUsage.LEAKED || !trial.hasFailingTrylock()) {
@@ -53,7 +53,7 @@ final class TrialsByUsage {
     }
 
     private static boolean frees(LeakTrial trial, Place place) {
-        return PlaceUsage.of(trial, place, /* isObjectPerSlotALeak= */ () -> false) == PlaceUsage.FREED;
+        return PlaceUsage.classify(trial, place, /* isObjectPerSlotALeak= */ () -> false) == PlaceUsage.FREED;
     }
 
     /** Whether at least one trial has used the place in this way. */

@@ -73,7 +73,7 @@ final class WorkloadKernel {
                 geometry,
                 new Tuning(/* slotCache= */ false, /* syncDevice= */ true),
                 design,
-                Wiring.paths(design, /* services= */ ignored -> {}));
+                HookWiring.paths(design, /* services= */ ignored -> {}));
     }
 
     /** Restarts the random tags, so that the same seed gives the next pages the same tags again. */

@@ -30,9 +30,9 @@ public record LeakCheckCode(boolean canReport, Set<String> fieldsRead) {
      *
      * @param classpath finds the file of one of the design's own classes, by its full name
      */
-    public static LeakCheckCode of(String className, Function<String, @Nullable URL> classpath) {
+    public static LeakCheckCode analyse(String className, Function<String, @Nullable URL> classpath) {
         String design = className.replace('.', '/');
-        DesignCode code = DesignCode.read(design, classpath);
+        ReachableCode code = ReachableCode.read(design, classpath);
         List<DesignMethod> leakedTags = code.resolve(design, SIGNATURE).toList();
         Set<String> fieldsRead = new HashSet<>();
         Set<DesignMethod> visited = new HashSet<>();
@@ -46,7 +46,7 @@ public record LeakCheckCode(boolean canReport, Set<String> fieldsRead) {
                     }
                 }
                 method.allCallees().stream()
-                        .flatMap(code::targets)
+                        .flatMap(code::possibleTargets)
                         .forEach(pending::add);
             }
         }

@@ -29,7 +29,7 @@ import org.objectweb.asm.Type;
  * <p>JaCoCo inserts probes into a class: each is an element of a boolean array, which the code sets when it passes.
  *
  * <ol>
- *   <li>{@link #prepare} inserts the probes into all class files that the design can reach.
+ *   <li>{@link #instrumentReachableClasses} inserts the probes into all class files that the design can reach.
  *   <li>The design's class loader gets those class files from {@link #withProbes}.
  *   <li>At run time, each class fetches its array from {@link #probesOf}.
  *   <li>{@link #notes} turns the arrays into sentences on the lines that never ran.
@@ -51,7 +51,7 @@ public final class LineCoverage {
     /** The class files with probes, by the full name of the class. */
     private final Map<String, byte[]> instrumented = new HashMap<>();
 
-    private final List<DesignCode.ClassFile> classes = new ArrayList<>();
+    private final List<ReachableCode.ClassFile> classes = new ArrayList<>();
 
     /** The methods whose lines are expected to run. */
     private final Set<DesignMethod> testable = new HashSet<>();
@@ -68,23 +68,23 @@ public final class LineCoverage {
      * @param className the full name of the design's class
      * @param classpath finds the file of one of the user's classes, by its full name
      */
-    public synchronized void prepare(String className, Function<String, @Nullable URL> classpath) {
+    public synchronized void instrumentReachableClasses(String className, Function<String, @Nullable URL> classpath) {
         String design = className.replace('.', '/');
-        DesignCode code;
+        ReachableCode code;
         try {
-            code = DesignCode.read(design, classpath);
+            code = ReachableCode.read(design, classpath);
         } catch (UncheckedIOException | IllegalArgumentException | IndexOutOfBoundsException e) {
             problems.add("cannot tell which lines ran: a class file cannot be read, " + e.getMessage());
             return;
         }
-        testable.addAll(TestableMethods.of(design, code));
+        testable.addAll(TestableMethods.find(design, code));
         for (DesignMethod method : code.methods()) {
             method.allCallees().forEach(callee -> calledSignatures.add(callee.signature()));
         }
         code.classes().forEach(this::instrument);
     }
 
-    private void instrument(DesignCode.ClassFile file) {
+    private void instrument(ReachableCode.ClassFile file) {
         String name = file.type().name.replace('/', '.');
         try {
             instrumented.put(name, new Instrumenter(this::emitProbeLookup).instrument(file.bytes(), name));
@@ -178,8 +178,8 @@ public final class LineCoverage {
     public synchronized List<String> notes() {
         ExecutionDataStore store = new ExecutionDataStore();
         probes.values().forEach(store::put);
-        LineNotes lines = new LineNotes(testable, store);
-        classes.forEach(lines::add);
+        LineCoverageNotes lines = new LineCoverageNotes(testable, store);
+        classes.forEach(lines::addClass);
         return Stream.concat(lines.notes().stream(), problems.stream()).toList();
     }
 }

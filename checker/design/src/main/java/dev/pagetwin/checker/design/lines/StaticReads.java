@@ -35,10 +35,10 @@ public record StaticReads(List<Read> reads, Set<String> ownClasses, Set<String> 
      *
      * @param classpath finds the file of one of the design's own classes, by its full name
      */
-    public static StaticReads of(String className, Function<String, @Nullable URL> classpath) {
+    public static StaticReads search(String className, Function<String, @Nullable URL> classpath) {
         StaticReads found = new StaticReads(new ArrayList<>(), new TreeSet<>(), new TreeSet<>());
         for (DesignMethod method :
-                DesignCode.read(className.replace('.', '/'), classpath).methods()) {
+                ReachableCode.read(className.replace('.', '/'), classpath).methods()) {
             found.ownClasses.add(fullName(method.owner().name));
             for (DesignMethod.Callee callee : method.allCallees()) {
                 String owner = fullName(callee.owner());

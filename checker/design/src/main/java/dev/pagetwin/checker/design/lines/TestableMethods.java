@@ -34,7 +34,7 @@ final class TestableMethods {
             .map(hook -> hook.getName() + Type.getMethodDescriptor(hook))
             .collect(Collectors.toSet());
 
-    private final DesignCode code;
+    private final ReachableCode code;
 
     /** The internal name of the design's class, such as {@code example/BySlot}. */
     private final String design;
@@ -45,7 +45,7 @@ final class TestableMethods {
     /** The methods that a test must run, together with everything that they call. */
     private final Set<DesignMethod> entryPoints = new HashSet<>();
 
-    private TestableMethods(String design, DesignCode code) {
+    private TestableMethods(String design, ReachableCode code) {
         this.design = design;
         this.code = code;
     }
@@ -55,7 +55,7 @@ final class TestableMethods {
      *
      * @param design the internal name of the design's class
      */
-    static Set<DesignMethod> of(String design, DesignCode code) {
+    static Set<DesignMethod> find(String design, ReachableCode code) {
         TestableMethods methods = new TestableMethods(design, code);
         methods.classifyInstanceMethods();
         methods.exemptAlternativeConstructors();
@@ -65,7 +65,7 @@ final class TestableMethods {
     }
 
     private void classifyInstanceMethods() {
-        List<DesignMethod> instanceMethods = code.withInherited(design)
+        List<DesignMethod> instanceMethods = code.declaredAndInheritedMethods(design)
                 .filter(DesignMethod::isCallableOnInstance)
                 .toList();
         for (DesignMethod method : instanceMethods) {
@@ -79,7 +79,7 @@ final class TestableMethods {
     }
 
     private void exemptAlternativeConstructors() {
-        List<DesignMethod> constructors = code.constructors(design);
+        List<DesignMethod> constructors = code.publicConstructors(design);
         if (constructors.size() > 1) {
             exempt.addAll(constructors);
             constructors.forEach(constructor -> entryPoints.addAll(lambdasIn(constructor)));
@@ -111,7 +111,7 @@ final class TestableMethods {
         List<DesignMethod.Callee> passing = method.calleesInPassingTest();
         return method.allCallees().stream()
                 .filter(callee -> !passing.contains(callee))
-                .flatMap(code::targets)
+                .flatMap(code::possibleTargets)
                 .toList();
     }
 
@@ -122,7 +122,7 @@ final class TestableMethods {
     private List<DesignMethod> lambdasIn(DesignMethod method) {
         return method.allCallees().stream()
                 .filter(DesignMethod.Callee::deferred)
-                .flatMap(code::targets)
+                .flatMap(code::possibleTargets)
                 .toList();
     }
 
@@ -137,7 +137,7 @@ final class TestableMethods {
             DesignMethod method = queue.remove();
             method.calleesInPassingTest().stream()
                     .filter(callee -> !callee.signature().equals(DesignMethod.STATIC_INITIALISER))
-                    .flatMap(code::targets)
+                    .flatMap(code::possibleTargets)
                     .filter(reached::add)
                     .forEach(queue::add);
         }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.design.trace;
 
-import dev.pagetwin.checker.design.inspect.FieldValues;
+import dev.pagetwin.checker.design.inspect.FieldSnapshot;
 import dev.pagetwin.checker.model.code.CallTracer;
 import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.checker.model.code.TracedCall;
@@ -64,11 +64,11 @@ public final class HookRecorder implements CallTracer {
     private static final Set<String> CONSTANT_GETTERS = Set.of("savesAtUnmap", "scrubs", "geometry", "contPtes");
 
     /** Formats a call, and lists the objects that the call concerns (its operands). */
-    private final CallText formatter;
+    private final CallFormatter formatter;
 
     private final Function<HookRecorder, Kernel> booter;
     /** Caches the source location at which the design implements each hook. */
-    private final Map<Method, CodePlace> hookPlaces = new HashMap<>();
+    private final Map<Method, CallSourceLocation> hookPlaces = new HashMap<>();
     /** The hook calls of the current step. */
     private final List<TracedCall> hooks = new ArrayList<>();
     /** The queries since the step began, without repeats. */
@@ -104,7 +104,7 @@ public final class HookRecorder implements CallTracer {
      * @param booter boots the kernel, with hooks that the given recorder has {@linkplain #wrap wrapped}
      */
     public HookRecorder(Bounds bounds, Function<HookRecorder, Kernel> booter) {
-        this.formatter = new CallText(bounds);
+        this.formatter = new CallFormatter(bounds);
         this.booter = booter;
     }
 
@@ -174,11 +174,11 @@ public final class HookRecorder implements CallTracer {
         Class<?>[] hookInterfaces = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
                 .filter(hookInterface -> hookInterface.isInstance(design))
                 .toArray(Class<?>[]::new);
-        return (DesignHooks) Invocation.proxy(hookInterfaces, call -> {
+        return (DesignHooks) Invocation.newProxy(hookInterfaces, call -> {
             if (call.name().equals("attach")) {
                 wrapEnvironment(design, call, attached);
             }
-            return isRecorded(call) ? callHook(design, call) : call.on(design);
+            return isRecorded(call) ? callHook(design, call) : call.invokeOn(design);
         });
     }
 
@@ -187,7 +187,7 @@ public final class HookRecorder implements CallTracer {
         Object env = attach.arguments()[0];
         if (env != null) {
             Object recordedEnv =
-                    Invocation.proxy(attach.method().getParameterTypes(), service -> callService(design, env, service));
+                    Invocation.newProxy(attach.method().getParameterTypes(), service -> callService(design, env, service));
             attached.accept(recordedEnv);
             attach.arguments()[0] = recordedEnv;
         }
@@ -207,24 +207,24 @@ public final class HookRecorder implements CallTracer {
 
     /** Calls a hook of the design, and records it with its services and the fields that it has changed. */
     private Invocation.Completion callHook(DesignHooks design, Invocation call) {
-        CodePlace place = hookPlaces.computeIfAbsent(call.method(), hook -> CodePlace.ofHook(design.getClass(), hook));
-        if (place.equals(CodePlace.NOT_IMPLEMENTED) && call.method().isDefault()) {
+        CallSourceLocation place = hookPlaces.computeIfAbsent(call.method(), hook -> CallSourceLocation.ofHook(design.getClass(), hook));
+        if (place.equals(CallSourceLocation.NOT_IMPLEMENTED) && call.method().isDefault()) {
             return callDefault(call);
         }
         boolean recordsFieldChanges = inStep && level != Level.CALLS;
-        FieldValues before = recordsFieldChanges ? FieldValues.of(design) : null;
+        FieldSnapshot before = recordsFieldChanges ? FieldSnapshot.take(design) : null;
         services = new ArrayList<>();
         unrecordedServices = 0;
         inHook = true;
-        Invocation.Completion completion = call.on(design);
+        Invocation.Completion completion = call.invokeOn(design);
         inHook = false;
         List<FieldChange> changes =
-                before == null ? List.of() : FieldValues.of(design).changesSince(before);
+                before == null ? List.of() : FieldSnapshot.take(design).changesSince(before);
         // A hook that is called outside a step is a query.
         Collection<TracedCall> destination = inStep ? hooks : queries;
         destination.add(new TracedCall(
                 call.name(),
-                formatter.of(call, completion),
+                formatter.format(call, completion),
                 formatter.operands(call, completion),
                 place.text(),
                 place.byUser(),
@@ -244,9 +244,9 @@ public final class HookRecorder implements CallTracer {
      */
     private Invocation.Completion callDefault(Invocation call) {
         int hooksBefore = hooks.size();
-        Invocation.Completion completion = call.onDefault();
+        Invocation.Completion completion = call.invokeDefaultMethod();
         if (inStep && hooks.size() == hooksBefore) {
-            hooks.add(traceWithoutChildren(call, completion, CodePlace.NOT_IMPLEMENTED));
+            hooks.add(traceWithoutChildren(call, completion, CallSourceLocation.NOT_IMPLEMENTED));
         }
         return completion;
     }
@@ -261,7 +261,7 @@ public final class HookRecorder implements CallTracer {
         boolean calledByHook = inHook;
         int hooksBefore = hooks.size();
         inPageTableService = env instanceof PageTableEnv;
-        Invocation.Completion completion = call.on(env);
+        Invocation.Completion completion = call.invokeOn(env);
         inPageTableService = false;
         inHook = calledByHook;
         services = servicesOfCaller;
@@ -274,7 +274,7 @@ public final class HookRecorder implements CallTracer {
             return completion;
         }
         if (services.size() < MAX_SERVICES) {
-            CodePlace callSite = level == Level.CALLS ? CodePlace.UNKNOWN : CodePlace.ofCaller(design.getClass());
+            CallSourceLocation callSite = level == Level.CALLS ? CallSourceLocation.UNKNOWN : CallSourceLocation.ofCaller(design.getClass());
             services.add(traceWithoutChildren(call, completion, callSite));
         } else {
             unrecordedServices++;
@@ -288,13 +288,13 @@ public final class HookRecorder implements CallTracer {
     }
 
     /** The record of a call that has neither services nor changed fields. */
-    private TracedCall traceWithoutChildren(Invocation call, Invocation.Completion completion, CodePlace place) {
+    private TracedCall traceWithoutChildren(Invocation call, Invocation.Completion completion, CallSourceLocation place) {
         // compareAndExchange has lost a race if the PTE that it returns is not the expected PTE.
         boolean lostRace = call.name().equals("compareAndExchange")
                 && !Objects.equals(call.arguments()[EXPECTED_PTE], completion.result());
         return new TracedCall(
                 call.name(),
-                formatter.of(call, completion),
+                formatter.format(call, completion),
                 formatter.operands(call, completion),
                 place.text(),
                 place.byUser(),

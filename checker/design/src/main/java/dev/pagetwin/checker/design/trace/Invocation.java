@@ -18,7 +18,7 @@ record Invocation(Object proxy, Method method, @Nullable Object[] arguments) {
     }
 
     /** Implements the interfaces by a handler. */
-    static Object proxy(Class<?>[] interfaces, Function<Invocation, Completion> handler) {
+    static Object newProxy(Class<?>[] interfaces, Function<Invocation, Completion> handler) {
         return Proxy.newProxyInstance(Invocation.class.getClassLoader(), interfaces, (proxy, method, arguments) -> {
             if (method.getName().equals("equals")) {
                 return proxy == arguments[0];
@@ -37,7 +37,7 @@ record Invocation(Object proxy, Method method, @Nullable Object[] arguments) {
     }
 
     /** Makes the call on the real object. */
-    Completion on(Object target) {
+    Completion invokeOn(Object target) {
         try {
             return new Completion(method.invoke(target, arguments), null);
         } catch (InvocationTargetException e) {
@@ -48,7 +48,7 @@ record Invocation(Object proxy, Method method, @Nullable Object[] arguments) {
     }
 
     /** Runs the interface's default method on the proxy, so that the calls that it makes are intercepted too. */
-    Completion onDefault() {
+    Completion invokeDefaultMethod() {
         try {
             return new Completion(InvocationHandler.invokeDefault(proxy, method, arguments), null);
         } catch (Throwable e) {

@@ -41,14 +41,14 @@ class FieldValuesTest {
 
     @Test
     void namesEachChange() {
-        FieldValues before = FieldValues.of(store);
+        FieldSnapshot before = FieldSnapshot.take(store);
         store.byKey.put(new Key(1, 3), new byte[] {7});
         store.bySlot.put(4095, new byte[128]);
         store.used.add(77);
         store.bits.set(9);
         store.ring.slot = 5;
         Arrays.fill(store.words, 10, 90, 1L << 40);
-        assertThat(FieldValues.of(store).changesSince(before))
+        assertThat(FieldSnapshot.take(store).changesSince(before))
                 .map(FieldChange::text)
                 .containsExactlyInAnyOrder(
                         "byKey[Key(mm=1, va=3)]: none -> bytes 07",

@@ -42,7 +42,7 @@ final class EntryOrder {
     }
 
     List<TableEntry> sorted(Object table) {
-        List<TableEntry> entries = TableEntry.of(table);
+        List<TableEntry> entries = TableEntry.entriesOf(table);
         entries.sort(Comparator.comparingLong((TableEntry entry) -> contentHash(entry.key()))
                 .thenComparingLong(entry -> pathHash(entry.key())));
         return entries;
@@ -96,7 +96,7 @@ final class EntryOrder {
     private void forEachChild(Object parent, ObjLongConsumer<@Nullable Object> visitor) {
         long[] position = {0};
         if (HashTableSerializer.isUnordered(parent.getClass())) {
-            for (TableEntry entry : TableEntry.of(parent)) {
+            for (TableEntry entry : TableEntry.entriesOf(parent)) {
                 visitor.accept(entry.key(), ~contentHash(entry.value()));
                 visitor.accept(entry.value(), contentHash(entry.key()));
             }

@@ -84,11 +84,11 @@ final class ExactKryo extends Kryo {
      * The serializer for the collections of third-party libraries, and for the user's subclasses of
      * {@code AbstractMap}.
      */
-    private final LibraryCollections libraryCollections = new LibraryCollections();
+    private final LibraryCollectionSerializer libraryCollections = new LibraryCollectionSerializer();
     /** Sorts the entries of a hash table. */
     private final EntryOrder entryOrder;
     /** The serializer for read-write locks. */
-    private final ReadWriteLocks readWriteLocks = new ReadWriteLocks();
+    private final ReadWriteLockSerializer readWriteLocks = new ReadWriteLockSerializer();
     /** The kernel's allocator of tag buffers: the byte arrays in which a design saves the memory tags of a page. */
     private final TagAccess tagAllocator;
 
@@ -114,7 +114,7 @@ final class ExactKryo extends Kryo {
         setAutoReset(false);
         setClassLoader(
                 Objects.requireNonNullElse(design.getClass().getClassLoader(), ClassLoader.getSystemClassLoader()));
-        register(ClosureSerializer.Closure.class, new StatelessFunctions(design.getClass()));
+        register(ClosureSerializer.Closure.class, new StatelessFunctionSerializer(design.getClass()));
         // A registered class is written as a small number instead of its name.
         COPIED_BY_KRYO.forEach(this::register);
         List.of(byte[].class, HashMap.class, HashSet.class, LinkedHashMap.class).forEach(this::register);
@@ -122,12 +122,12 @@ final class ExactKryo extends Kryo {
 
     /**
      * Whether the class is a lambda, a logger or one of the JDK's comparators. Kryo cannot copy these field by field.
-     * It hands every class for which this method returns true to {@link StatelessFunctions}, the serializer that the
+     * It hands every class for which this method returns true to {@link StatelessFunctionSerializer}, the serializer that the
      * constructor has registered for closures.
      */
     @Override
     public boolean isClosure(Class type) {
-        return StatelessFunctions.covers(type);
+        return StatelessFunctionSerializer.covers(type);
     }
 
     @Override
@@ -158,7 +158,7 @@ final class ExactKryo extends Kryo {
         if (HashTableSerializer.covers(type)) {
             return new HashTableSerializer(entryOrder);
         }
-        if (ReadWriteLocks.covers(type)) {
+        if (ReadWriteLockSerializer.covers(type)) {
             return readWriteLocks;
         }
         if (type == ReentrantLock.class) {
@@ -177,12 +177,12 @@ final class ExactKryo extends Kryo {
         if (isCopiedExactlyByKryo(type)) {
             return super.getDefaultSerializer(type);
         }
-        if (ReflectedClasses.hasOnlyReadableFields(type) && LibraryCollections.covers(type)) {
+        if (ReflectedClasses.hasOnlyReadableFields(type) && LibraryCollectionSerializer.covers(type)) {
             return libraryCollections;
         }
         // An ordinary class is copied field by field. A library's iterator or sublist is refused: the copy of its
         // collection loses the count of modifications (modCount), so it would report a concurrent modification.
-        if (ReflectedClasses.hasOnlyReadableFields(type) && !LibraryCollections.isFailFastView(type)) {
+        if (ReflectedClasses.hasOnlyReadableFields(type) && !LibraryCollectionSerializer.isFailFastView(type)) {
             FieldSerializer.FieldSerializerConfig config = new FieldSerializer.FieldSerializerConfig();
             config.setSerializeTransient(true);
             config.setIgnoreSyntheticFields(false);

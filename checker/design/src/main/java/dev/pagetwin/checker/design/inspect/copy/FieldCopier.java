@@ -111,7 +111,7 @@ public final class FieldCopier {
     private boolean capturesNoState(Object comparator) {
         List<Object> parts = new ArrayList<>();
         JdkInternals.serialize(comparator, parts::add);
-        parts.removeIf(StatelessFunctions::isStructure);
+        parts.removeIf(StatelessFunctionSerializer::onlyLinksOtherParts);
         return parts.stream().allMatch(part -> isSharedOrValue(part) || isStatelessLambda(part));
     }
 

@@ -44,12 +44,12 @@ final class HashTableSerializer extends Serializer<Object> {
 
     /** Whether this serializer handles a class. */
     static boolean covers(Class<?> type) {
-        return HASH_MAPS.contains(type) || type == HashSet.class || EclipseTable.of(type) != null;
+        return HASH_MAPS.contains(type) || type == HashSet.class || EclipseTable.forClass(type) != null;
     }
 
     /** Whether the class is a hash table whose order is not saved. */
     static boolean isUnordered(Class<?> type) {
-        return UNORDERED.contains(type) || EclipseTable.of(type) != null;
+        return UNORDERED.contains(type) || EclipseTable.forClass(type) != null;
     }
 
     @Override
@@ -76,7 +76,7 @@ final class HashTableSerializer extends Serializer<Object> {
     }
 
     private static EclipseTable eclipseTableOf(Class<?> type) {
-        EclipseTable table = EclipseTable.of(type);
+        EclipseTable table = EclipseTable.forClass(type);
         if (table == null) {
             throw new IllegalArgumentException(type + " is not a hash table");
         }
@@ -87,7 +87,7 @@ final class HashTableSerializer extends Serializer<Object> {
     private void writeMap(Kryo kryo, Output out, Map<Object, Object> map) {
         if (map instanceof LinkedHashMap<Object, Object> linked) {
             out.writeBoolean(isAccessOrdered(linked));
-            writeEntries(kryo, out, TableEntry.of(map));
+            writeEntries(kryo, out, TableEntry.entriesOf(map));
         } else {
             writeEntries(kryo, out, entryOrder.sorted(map));
         }

@@ -42,7 +42,7 @@ public final class DirectReferences {
         } else if (object instanceof PrimitiveIterable && EclipseTable.hasObjectKeys(object.getClass())) {
             // This is a map from objects to primitives. Visit its entries and not its fields, since the table's arrays
             // also hold markers for removed keys.
-            for (TableEntry entry : TableEntry.of(object)) {
+            for (TableEntry entry : TableEntry.entriesOf(object)) {
                 visitor.accept("key", entry.key());
                 visitor.accept("value", entry.value());
             }

@@ -54,13 +54,13 @@ public final class EclipseTable {
     }
 
     /** Returns null if the class is not a hash table of Eclipse Collections. */
-    public static @Nullable EclipseTable of(Class<?> type) {
+    public static @Nullable EclipseTable forClass(Class<?> type) {
         return BY_CLASS.get(type).orElse(null);
     }
 
     /** Whether the class maps objects to primitive values. */
     public static boolean hasObjectKeys(Class<?> type) {
-        return of(type) != null && type.getSimpleName().startsWith("Object");
+        return forClass(type) != null && type.getSimpleName().startsWith("Object");
     }
 
     /** The entries of a table that is neither a {@code Map} nor a {@code Set}. */

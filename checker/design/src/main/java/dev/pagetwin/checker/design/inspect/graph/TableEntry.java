@@ -9,9 +9,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** A key and its value in a map, or an element of a set with the value null. */
 public record TableEntry(@Nullable Object key, @Nullable Object value) {
     /** The entries of a map or set, in the order of iteration; none for any other object. */
-    public static List<TableEntry> of(Object table) {
+    public static List<TableEntry> entriesOf(Object table) {
         List<TableEntry> entries = new ArrayList<>();
-        EclipseTable eclipse = EclipseTable.of(table.getClass());
+        EclipseTable eclipse = EclipseTable.forClass(table.getClass());
         if (table instanceof Map<?, ?> map) {
             map.forEach((key, value) -> entries.add(new TableEntry(key, value)));
         } else if (table instanceof Set<?> set) {

@@ -33,7 +33,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>On the command line, the design is on this loader's class path. In a JUnit test, it is on the parent loader's
  * class path. A class falls into the same group in both cases, so the design is treated alike.
  */
-final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
+final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loader {
     /**
      * The shared packages outside the JDK. pagetwin works with objects of these classes, so the design must use
      * pagetwin's copies of them, even if its own class path has them too.
@@ -57,13 +57,13 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     }
 
     /** The classes defined so far, including the classes of libraries. */
-    final Set<Class<?>> loaded = ConcurrentHashMap.newKeySet();
+    final Set<Class<?>> loadedClasses = ConcurrentHashMap.newKeySet();
 
     /**
      * The source locations in the design's own classes that may use an identity hash code. Such a code differs from run
      * to run, so these locations are reported if a failure does not repeat.
      */
-    final Set<String> identityHashes = new ConcurrentSkipListSet<>();
+    final Set<String> linesWithIdentityHashes = new ConcurrentSkipListSet<>();
 
     /** The full name of the design's class. */
     private final String designName;
@@ -72,7 +72,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     /** An ordinary loader with the same class path, which loads the tools unchanged. */
     private final URLClassLoader toolLoader;
 
-    private final LibraryLoader libraries;
+    private final LibraryLoader libraryLoader;
     private final OwnClassDetector ownClasses;
 
     private final LineCoverage lineCoverage = new LineCoverage();
@@ -80,23 +80,23 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
 
     @SuppressWarnings({"nullness:method.invocation", "nullness:argument", "nullness:assignment"
     }) // "this" is used only as a ClassLoader, and that part is initialised
-    DesignLoader(String designName, URL[] classpath, ClassLoader parent) {
+    DesignClassLoader(String designName, URL[] classpath, ClassLoader parent) {
         super(CodeOrigin.DESIGN_LOADER, classpath, parent);
         this.designName = designName;
         this.parent = parent;
         this.ownClasses = new OwnClassDetector(designName);
         this.toolLoader = new URLClassLoader(classpath, parent);
-        this.libraries = new LibraryLoader(this);
+        this.libraryLoader = new LibraryLoader(this);
         // Turn assertions on, whatever the JVM's -ea and -da options say.
-        for (ClassLoader loader : List.<ClassLoader>of(this, libraries)) {
+        for (ClassLoader loader : List.<ClassLoader>of(this, libraryLoader)) {
             loader.clearAssertionStatus();
             loader.setDefaultAssertionStatus(true);
         }
     }
 
     /** Returns a new loader for the same design, in which no class has been initialised yet. */
-    DesignLoader fresh() {
-        return new DesignLoader(designName, getURLs(), parent);
+    DesignClassLoader newLoaderForSameDesign() {
+        return new DesignClassLoader(designName, getURLs(), parent);
     }
 
     @Override
@@ -188,8 +188,8 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
         }
         synchronized (getClassLoadingLock(name)) {
             try {
-                Class<?> type = ownClasses.isOwn(name, file) ? defineOwnClass(name, file) : libraries.define(name, file);
-                loaded.add(type);
+                Class<?> type = ownClasses.isOwn(name, file) ? defineOwnClass(name, file) : libraryLoader.define(name, file);
+                loadedClasses.add(type);
                 return type;
             } catch (UncheckedIOException e) {
                 throw new ClassNotFoundException(name, e);
@@ -203,7 +203,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
             return alreadyDefined;
         }
         byte[] withProbes = lineCoverage.withProbes(name, readBytes(file));
-        byte[] code = addGuards(name, withProbes, this, identityHashes::add);
+        byte[] code = addGuards(name, withProbes, this, linesWithIdentityHashes::add);
         return defineClass(name, code, 0, code.length);
     }
 
@@ -233,9 +233,9 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
             registerAsParallelCapable();
         }
 
-        private final DesignLoader designLoader;
+        private final DesignClassLoader designLoader;
 
-        LibraryLoader(DesignLoader designLoader) {
+        LibraryLoader(DesignClassLoader designLoader) {
             super(CodeOrigin.LIBRARY_LOADER, designLoader);
             this.designLoader = designLoader;
         }

@@ -20,18 +20,18 @@ import java.util.List;
  * stop in those calls, and not in the steps of the counterexample. So the files first run on a copy of the design that
  * was loaded without those calls.
  */
-public final class Rehearsal {
-    /** Loads a design by {@link UserDesign#uninspected}. */
+public final class DebuggerReplay {
+    /** Loads a design by {@link UserDesign#loadWithoutLeakCheck}. */
     @FunctionalInterface
     public interface Loader {
         /** @throws DesignException if the design cannot be loaded */
         UserDesign load() throws DesignException;
     }
 
-    private Rehearsal() {}
+    private DebuggerReplay() {}
 
     /** Replays the files, and ignores the results. The real replay follows, and reports each failure and error. */
-    public static void of(Loader design, List<Path> files) {
+    public static void replayInAdvance(Loader design, List<Path> files) {
         try {
             CexFileReplayer replays = new CexFileReplayer(design.load(), Compare.REFINEMENT);
             // Standard input and pipes can be read only once.

@@ -29,18 +29,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * slot, {@code v2} an address and {@code o0} a file offset. A parameter's annotation or name tells which kind of number
  * it holds. Every {@code long} is decoded as a PTE.
  */
-final class CallText {
+final class CallFormatter {
     /** The name of the buffer parameter into which a query writes tags, one in each byte. */
     private static final String TAGS_OUT = "tagsOut";
 
     private final Bounds bounds;
 
-    CallText(Bounds bounds) {
+    CallFormatter(Bounds bounds) {
         this.bounds = bounds;
     }
 
     /** The method, its arguments and its result. Buffers are printed as the call has left them. */
-    String of(Invocation call, Invocation.Completion completion) {
+    String format(Invocation call, Invocation.Completion completion) {
         Method method = call.method();
         StringJoiner text = new StringJoiner(", ", method.getName() + "(", ")");
         Parameter[] parameters = method.getParameters();

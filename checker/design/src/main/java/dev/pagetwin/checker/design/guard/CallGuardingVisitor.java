@@ -23,7 +23,7 @@ import org.objectweb.asm.Type;
  *   <li>A call that may return an identity hash code stays, and its line is reported.
  * </ul>
  */
-final class GuardingMethod extends MethodVisitor {
+final class CallGuardingVisitor extends MethodVisitor {
     private static final String CALL_GUARDS_CLASS = Type.getInternalName(CallGuards.class);
 
     /**
@@ -62,7 +62,7 @@ final class GuardingMethod extends MethodVisitor {
     /** The source line of the instruction that is being visited. */
     private int line;
 
-    GuardingMethod(MethodVisitor next, GuardWriter classWriter, String methodName) {
+    CallGuardingVisitor(MethodVisitor next, GuardWriter classWriter, String methodName) {
         super(Opcodes.ASM9, next);
         this.classWriter = classWriter;
         this.methodName = methodName;
@@ -77,7 +77,7 @@ final class GuardingMethod extends MethodVisitor {
     @Override
     public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
         if (owner.equals("java/lang/System") && name.equals("in")) {
-            emitRefusal(Refusals.STANDARD_INPUT);
+            emitRefusal(NondeterminismGuards.STANDARD_INPUT);
         }
         super.visitFieldInsn(opcode, owner, name, descriptor);
     }
@@ -97,7 +97,7 @@ final class GuardingMethod extends MethodVisitor {
                     classWriter.locationOf(line));
             return;
         }
-        String refusal = Refusals.messageForConstructor(method);
+        String refusal = NondeterminismGuards.messageForConstructor(method);
         if (refusal != null) {
             emitRefusal(refusal);
         } else if (IDENTITY_HASHES.contains(owner + "." + name)) {
@@ -165,6 +165,6 @@ final class GuardingMethod extends MethodVisitor {
     }
 
     private boolean isGuardedOrRefused(Handle method) {
-        return classWriter.findGuard(method).isPresent() || Refusals.messageForConstructor(method) != null;
+        return classWriter.findGuard(method).isPresent() || NondeterminismGuards.messageForConstructor(method) != null;
     }
 }

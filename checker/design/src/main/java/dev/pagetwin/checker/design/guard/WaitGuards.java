@@ -35,7 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The patterns match a method's name, or its name and parameter descriptors. In a descriptor, {@code I} is an int,
  * and {@code J} is a long, which here is always a timeout.
  */
-final class Waits {
+final class WaitGuards {
     /** A longer wait counts as endless, as it does for the kernel's hung task detector. */
     private static final long HUNG_SECONDS = 120;
 
@@ -47,8 +47,8 @@ final class Waits {
             blocksUnless(
                     Semaphore.class,
                     "acquire.*|tryAcquire\\(I?J.*",
-                    (semaphore, call) -> semaphore.availablePermits() >= call.count()),
-            new CallGuard(AbstractQueuedSynchronizer.class, "acquire(Shared)?(Interruptibly)?", Waits::acquire),
+                    (semaphore, call) -> semaphore.availablePermits() >= call.intArgumentOrOne()),
+            new CallGuard(AbstractQueuedSynchronizer.class, "acquire(Shared)?(Interruptibly)?", WaitGuards::acquireOwnSynchronizer),
             blocksUnless(CountDownLatch.class, "await", (latch, call) -> latch.getCount() == 0),
             blocksUnless(
                     CyclicBarrier.class, "await", (barrier, call) -> barrier.getParties() == 1 || barrier.isBroken()),
@@ -56,7 +56,7 @@ final class Waits {
             blocksUnless(
                     Phaser.class,
                     "awaitAdvance.*",
-                    (phaser, call) -> phaser.isTerminated() || phaser.getPhase() != call.count()));
+                    (phaser, call) -> phaser.isTerminated() || phaser.getPhase() != call.intArgumentOrOne()));
 
     private static final List<CallGuard> QUEUES_AND_FUTURES = List.of(
             blocksUnless(BlockingQueue.class, "take.*|poll\\w*\\(J.*", (queue, call) -> !queue.isEmpty()),
@@ -67,31 +67,31 @@ final class Waits {
 
     /** The methods that only another thread could make return. */
     private static final List<CallGuard> ALWAYS_BLOCKING = List.of(
-            new CallGuard(TransferQueue.class, "transfer|tryTransfer.*TimeUnit.*", Waits::block),
-            new CallGuard(CompletionService.class, "take|poll\\(J.*", Waits::block),
-            new CallGuard(Exchanger.class, "exchange", Waits::block),
-            new CallGuard(Condition.class, "await|awaitUninterruptibly|awaitUntil", Waits::block),
-            new CallGuard(LockSupport.class, "park|parkUntil", Waits::block));
+            new CallGuard(TransferQueue.class, "transfer|tryTransfer.*TimeUnit.*", WaitGuards::hangOrTimeOut),
+            new CallGuard(CompletionService.class, "take|poll\\(J.*", WaitGuards::hangOrTimeOut),
+            new CallGuard(Exchanger.class, "exchange", WaitGuards::hangOrTimeOut),
+            new CallGuard(Condition.class, "await|awaitUninterruptibly|awaitUntil", WaitGuards::hangOrTimeOut),
+            new CallGuard(LockSupport.class, "park|parkUntil", WaitGuards::hangOrTimeOut));
 
     private static final List<CallGuard> SLEEPS = List.of(
-            new CallGuard(Condition.class, "awaitNanos", call -> sleep(call, TimeUnit.NANOSECONDS)),
-            new CallGuard(LockSupport.class, "parkNanos", call -> sleep(call, TimeUnit.NANOSECONDS)),
-            new CallGuard(Thread.class, "sleep", call -> sleep(call, TimeUnit.MILLISECONDS)),
+            new CallGuard(Condition.class, "awaitNanos", call -> skipSleep(call, TimeUnit.NANOSECONDS)),
+            new CallGuard(LockSupport.class, "parkNanos", call -> skipSleep(call, TimeUnit.NANOSECONDS)),
+            new CallGuard(Thread.class, "sleep", call -> skipSleep(call, TimeUnit.MILLISECONDS)),
             new CallGuard(
-                    TimeUnit.class, "sleep|timedWait|timedJoin", call -> sleep(call, (TimeUnit) call.receiver())));
+                    TimeUnit.class, "sleep|timedWait|timedJoin", call -> skipSleep(call, (TimeUnit) call.receiver())));
 
     /** The methods with an optional timeout in milliseconds. */
     private static final List<CallGuard> MILLISECOND_WAITS = List.of(
-            new CallGuard(Thread.class, "join", Waits::joinThread),
-            new CallGuard(Object.class, "wait", Waits::waitOnMonitor),
-            new CallGuard(ReferenceQueue.class, "remove", Waits::waitMillis));
+            new CallGuard(Thread.class, "join", WaitGuards::joinThread),
+            new CallGuard(Object.class, "wait", WaitGuards::waitOnMonitor),
+            new CallGuard(ReferenceQueue.class, "remove", WaitGuards::waitMillis));
 
     static final List<CallGuard> GUARDS = Stream.of(
                     SYNCHRONIZERS, QUEUES_AND_FUTURES, ALWAYS_BLOCKING, SLEEPS, MILLISECOND_WAITS)
             .flatMap(List::stream)
             .toList();
 
-    private Waits() {}
+    private WaitGuards() {}
 
     /**
      * A guard for methods that block unless their object is ready.
@@ -101,15 +101,15 @@ final class Waits {
     private static <T extends Object> CallGuard blocksUnless(
             Class<T> type, String methods, BiPredicate<T, GuardedCall> ready) {
         return new CallGuard(
-                type, methods, call -> ready.test(type.cast(call.receiver()), call) ? call.proceed() : block(call));
+                type, methods, call -> ready.test(type.cast(call.receiver()), call) ? call.proceed() : hangOrTimeOut(call));
     }
 
     /** Handles a call that would block: reports a hang, or lets the call time out at once if it has a timeout. */
-    static @Nullable Object block(GuardedCall call) throws Throwable {
+    static @Nullable Object hangOrTimeOut(GuardedCall call) throws Throwable {
         if (!call.hasTimeout()) {
             throw HangDetector.abortAsHang();
         }
-        pause(call.timeoutSeconds());
+        accountForWait(call.timeoutSeconds());
         return call.withZeroTimeout().proceed();
     }
 
@@ -131,23 +131,23 @@ final class Waits {
         if (waitsForEver) {
             throw HangDetector.abortAsHang();
         }
-        return sleep(call, TimeUnit.MILLISECONDS);
+        return skipSleep(call, TimeUnit.MILLISECONDS);
     }
 
     /** Skips a sleep. Returns null, which the call site converts to the 0 or false of a call that has timed out. */
-    private static @Nullable Object sleep(GuardedCall call, TimeUnit unit) {
+    private static @Nullable Object skipSleep(GuardedCall call, TimeUnit unit) {
         for (Object argument : call.arguments()) {
             if (argument instanceof Long time) {
-                pause(unit.toSeconds(time));
+                accountForWait(unit.toSeconds(time));
             } else if (argument instanceof Duration time) {
-                pause(time.toSeconds());
+                accountForWait(time.toSeconds());
             }
         }
         return null;
     }
 
     /** Accounts for a wait of this length, without waiting. */
-    private static void pause(long seconds) {
+    private static void accountForWait(long seconds) {
         if (seconds > HUNG_SECONDS) {
             throw HangDetector.abortAsHang();
         }
@@ -155,12 +155,12 @@ final class Waits {
     }
 
     /** Acquires a synchronizer that the user has built on {@link AbstractQueuedSynchronizer}, if that needs no wait. */
-    private static @Nullable Object acquire(GuardedCall call) throws Throwable {
+    private static @Nullable Object acquireOwnSynchronizer(GuardedCall call) throws Throwable {
         AbstractQueuedSynchronizer synchronizer = (AbstractQueuedSynchronizer) call.receiver();
         boolean acquired = call.method().getName().contains("Shared")
-                ? synchronizer.tryAcquireSharedNanos(call.count(), /* nanosTimeout= */ 0)
-                : synchronizer.tryAcquireNanos(call.count(), /* nanosTimeout= */ 0);
+                ? synchronizer.tryAcquireSharedNanos(call.intArgumentOrOne(), /* nanosTimeout= */ 0)
+                : synchronizer.tryAcquireNanos(call.intArgumentOrOne(), /* nanosTimeout= */ 0);
         // The guarded methods are void, so success returns null.
-        return acquired ? null : block(call);
+        return acquired ? null : hangOrTimeOut(call);
     }
 }

@@ -23,32 +23,32 @@ import org.objectweb.asm.tree.MethodNode;
  * @param text the file and line, or why there is none
  * @param byUser whether the code is the user's, and not inherited from pagetwin
  */
-record CodePlace(String text, boolean byUser) {
-    static final CodePlace NOT_IMPLEMENTED = new CodePlace(TracedCall.NOT_IMPLEMENTED, /* byUser= */ false);
+record CallSourceLocation(String text, boolean byUser) {
+    static final CallSourceLocation NOT_IMPLEMENTED = new CallSourceLocation(TracedCall.NOT_IMPLEMENTED, /* byUser= */ false);
 
     /** The place of a call that was recorded without details. */
-    static final CodePlace UNKNOWN = new CodePlace("", /* byUser= */ false);
+    static final CallSourceLocation UNKNOWN = new CallSourceLocation("", /* byUser= */ false);
 
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
     /** The first line of the design's implementation of a hook. */
-    static CodePlace ofHook(Class<?> design, Method hook) {
+    static CallSourceLocation ofHook(Class<?> design, Method hook) {
         try {
             Class<?> owner =
                     design.getMethod(hook.getName(), hook.getParameterTypes()).getDeclaringClass();
             if (owner == hook.getDeclaringClass()) {
                 return NOT_IMPLEMENTED;
             }
-            return isUsers(owner, design)
-                    ? new CodePlace(firstLine(owner, hook), /* byUser= */ true)
-                    : new CodePlace(TracedCall.INHERITED + owner.getSimpleName(), /* byUser= */ false);
+            return isUserClass(owner, design)
+                    ? new CallSourceLocation(firstLine(owner, hook), /* byUser= */ true)
+                    : new CallSourceLocation(TracedCall.INHERITED + owner.getSimpleName(), /* byUser= */ false);
         } catch (NoSuchMethodException e) {
             throw new IllegalStateException(e);
         }
     }
 
     /** The bytecode of a class. It has no methods if its loader does not give its file. */
-    static ClassNode codeOf(Class<?> owner) {
+    static ClassNode readBytecode(Class<?> owner) {
         ClassNode type = new ClassNode();
         try (InputStream in = owner.getResourceAsStream("/" + Type.getInternalName(owner) + ".class")) {
             if (in != null) {
@@ -61,12 +61,12 @@ record CodePlace(String text, boolean byUser) {
     }
 
     private static String firstLine(Class<?> owner, Method hook) {
-        ClassNode type = codeOf(owner);
+        ClassNode type = readBytecode(owner);
         for (MethodNode method : type.methods) {
             if (method.name.equals(hook.getName()) && method.desc.equals(Type.getMethodDescriptor(hook))) {
                 for (AbstractInsnNode instruction : method.instructions) {
                     if (instruction instanceof LineNumberNode number) {
-                        return text(owner, type.sourceFile, number.line);
+                        return formatLine(owner, type.sourceFile, number.line);
                     }
                 }
             }
@@ -78,10 +78,10 @@ record CodePlace(String text, boolean byUser) {
      * The line from which the running hook calls a service: the innermost stack frame in the user's code, or simply the
      * innermost frame if the whole hook is inherited.
      */
-    static CodePlace ofCaller(Class<?> design) {
-        List<StackWalker.StackFrame> frames = STACK.walk(CodePlace::framesOfRunningHook);
+    static CallSourceLocation ofCaller(Class<?> design) {
+        List<StackWalker.StackFrame> frames = STACK.walk(CallSourceLocation::framesOfRunningHook);
         for (StackWalker.StackFrame frame : frames) {
-            if (isUsers(frame.getDeclaringClass(), design)) {
+            if (isUserClass(frame.getDeclaringClass(), design)) {
                 return ofFrame(frame, /* byUser= */ true);
             }
         }
@@ -99,21 +99,21 @@ record CodePlace(String text, boolean byUser) {
                 .toList();
     }
 
-    private static CodePlace ofFrame(StackWalker.StackFrame frame, boolean byUser) {
-        return new CodePlace(text(frame.getDeclaringClass(), frame.getFileName(), frame.getLineNumber()), byUser);
+    private static CallSourceLocation ofFrame(StackWalker.StackFrame frame, boolean byUser) {
+        return new CallSourceLocation(formatLine(frame.getDeclaringClass(), frame.getFileName(), frame.getLineNumber()), byUser);
     }
 
     /** Whether a stack frame of this class exists only because calls are recorded. */
     private static boolean isRecorder(String className) {
-        return className.startsWith(CodePlace.class.getPackageName()) || className.startsWith("jdk.proxy");
+        return className.startsWith(CallSourceLocation.class.getPackageName()) || className.startsWith("jdk.proxy");
     }
 
-    static boolean isUsers(Class<?> type, Class<?> design) {
+    static boolean isUserClass(Class<?> type, Class<?> design) {
         return type == design || CodeOrigin.isInDesign(type);
     }
 
     /** A place as text, such as {@code Pool.java:17}. A class file may lack the file's name or the line. */
-    static String text(Class<?> type, @Nullable String file, int line) {
+    static String formatLine(Class<?> type, @Nullable String file, int line) {
         return (file == null ? type.getSimpleName() : file) + (line > 0 ? ":" + line : "");
     }
 }

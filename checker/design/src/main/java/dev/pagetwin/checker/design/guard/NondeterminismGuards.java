@@ -35,7 +35,7 @@ import org.objectweb.asm.Handle;
  * its counterexamples would not replay. So the first such call ends the test without a verdict, and the message says
  * what to use instead.
  */
-final class Refusals {
+final class NondeterminismGuards {
     // What the design should use instead. Each text completes "the design ... needs".
     private static final String NEEDS_SEED = "a Random with a fixed seed";
     private static final String NEEDS_COUNTER = "a counter in place of the clock";
@@ -87,7 +87,7 @@ final class Refusals {
     /** The message for a use of {@code System.in}. */
     static final String STANDARD_INPUT = message("System.in", NEEDS_NO_INPUT);
 
-    private Refusals() {}
+    private NondeterminismGuards() {}
 
     private static CallGuard refuseCalls(Class<?> type, String methods, String needed) {
         return new CallGuard(type, methods, call -> {

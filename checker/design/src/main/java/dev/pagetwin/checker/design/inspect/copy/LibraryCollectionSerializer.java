@@ -31,7 +31,7 @@ import java.util.Set;
  *       equal an earlier one.
  * </ul>
  */
-final class LibraryCollections extends Serializer<Object> {
+final class LibraryCollectionSerializer extends Serializer<Object> {
     private static final ClassValue<List<Field>> COPIED_FIELDS = new ClassValue<>() {
         @Override
         protected List<Field> computeValue(Class<?> type) {
@@ -116,7 +116,7 @@ final class LibraryCollections extends Serializer<Object> {
         int count = unverified.size();
         for (Object collection : unverified) {
             createCachedViews(collection);
-            for (TableEntry entry : TableEntry.of(collection)) {
+            for (TableEntry entry : TableEntry.entriesOf(collection)) {
                 if (!canLookUp(collection, entry)) {
                     throw new KryoException(
                             "a " + collection.getClass().getName() + " that hashes its contents by identity");

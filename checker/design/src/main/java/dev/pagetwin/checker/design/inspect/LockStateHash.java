@@ -15,10 +15,10 @@ import java.util.concurrent.locks.Lock;
  * <p>The kernel simulates a lost race by showing a hook stale page flags until the hook takes a lock (see
  * {@code StaleTagFlags}). A change of this hash tells it that the hook may have taken a lock of the design's own.
  */
-final class LockState {
+final class LockStateHash {
     private static final int PRIME = 1_000_003;
 
-    private LockState() {}
+    private LockStateHash() {}
 
     /**
      * A hash of the design's fields, and of the locks that this thread holds on them.

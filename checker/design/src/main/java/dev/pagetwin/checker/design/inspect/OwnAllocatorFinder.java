@@ -27,7 +27,7 @@ import java.util.function.Supplier;
  *       keys.
  * </ul>
  */
-final class FixedPools {
+final class OwnAllocatorFinder {
     private static final int PAGES = 64;
 
     /**
@@ -44,7 +44,7 @@ final class FixedPools {
     private final Supplier<ArchHooks> designFactory;
     private final WorkloadVariant variant;
 
-    private FixedPools(Supplier<ArchHooks> designFactory, WorkloadVariant variant) {
+    private OwnAllocatorFinder(Supplier<ArchHooks> designFactory, WorkloadVariant variant) {
         this.designFactory = designFactory;
         this.variant = variant;
     }
@@ -55,10 +55,10 @@ final class FixedPools {
      * @param hasLimitedCapacity whether the design has ever refused a page. Such a design cannot have a cell for each
      *     key. It can lose capacity in any place that holds tags or counts pages, even in a single wrong counter
      */
-    static Set<Place> of(Supplier<ArchHooks> designFactory, boolean hasLimitedCapacity) {
+    static Set<Place> findPlaces(Supplier<ArchHooks> designFactory, boolean hasLimitedCapacity) {
         Set<Place> pools = new HashSet<>();
         for (WorkloadVariant variant : VARIANTS) {
-            pools.addAll(new FixedPools(designFactory, variant).find(hasLimitedCapacity));
+            pools.addAll(new OwnAllocatorFinder(designFactory, variant).find(hasLimitedCapacity));
         }
         return pools;
     }

@@ -18,18 +18,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * implementation under test, and a hook is one of its methods. The trace of a failure takes a snapshot before and after
  * each hook, and shows the differences.
  */
-public final class FieldValues {
+public final class FieldSnapshot {
     /** More changed elements of an array than this are shown as one range. */
     private static final int SINGLE_ELEMENTS = 4;
 
     /** The text of each value or the copy of each array of primitives, by path. */
     private final Map<String, Object> values = new HashMap<>();
 
-    private FieldValues() {}
+    private FieldSnapshot() {}
 
     /** Copies the current values. */
-    public static FieldValues of(Object design) {
-        FieldValues copy = new FieldValues();
+    public static FieldSnapshot take(Object design) {
+        FieldSnapshot copy = new FieldSnapshot();
         for (Field field : ReflectedClasses.fields(design.getClass())) {
             try {
                 FieldPaths.walk(design, field, copy::add);
@@ -52,7 +52,7 @@ public final class FieldValues {
             Object copy = Array.newInstance(element, length);
             System.arraycopy(object, 0, copy, 0, length);
             values.put(path, copy);
-        } else if (ObjectText.isValue(object)) {
+        } else if (ObjectText.isPrintedWhole(object)) {
             values.put(path, ObjectText.of(object));
         } else {
             values.put(path, ObjectText.typeName(object));
@@ -62,7 +62,7 @@ public final class FieldValues {
     }
 
     /** The values that differ from the earlier copy, such as {@code users[4]: 1 -> 0}. */
-    public List<FieldChange> changesSince(FieldValues earlier) {
+    public List<FieldChange> changesSince(FieldSnapshot earlier) {
         List<String> paths = Stream.<String>concat(earlier.values.keySet().stream(), values.keySet().stream())
                 .filter(path -> !Objects.deepEquals(earlier.values.get(path), values.get(path)))
                 .distinct()
@@ -106,7 +106,7 @@ public final class FieldValues {
     private static FieldChange changedRange(String path, Object before, Object after, int first, int last) {
         return new FieldChange(
                 path + "[" + first + (first == last ? "" : ".." + last) + "]",
-                ObjectText.elements(before, first, last + 1),
-                ObjectText.elements(after, first, last + 1));
+                ObjectText.formatElements(before, first, last + 1),
+                ObjectText.formatElements(after, first, last + 1));
     }
 }

@@ -7,28 +7,28 @@ import java.util.concurrent.locks.StampedLock;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The guards for the methods of the JDK's locks. Each guard makes the call without blocking (see {@link Waits}), and
+ * The guards for the methods of the JDK's locks. Each guard makes the call without blocking (see {@link WaitGuards}), and
  * reports to {@link JavaLocks} what it has taken or released. A trylock fails if the test says that another CPU holds
  * the lock.
  */
-final class Locks {
+final class LockGuards {
     static final List<CallGuard> GUARDS = List.of(
-            new CallGuard(Lock.class, "lock|lockInterruptibly|tryLock", Locks::lock),
-            new CallGuard(Lock.class, "unlock", Locks::unlock),
+            new CallGuard(Lock.class, "lock|lockInterruptibly|tryLock", LockGuards::lock),
+            new CallGuard(Lock.class, "unlock", LockGuards::unlock),
             new CallGuard(
                     StampedLock.class,
                     "(read|write|try(Read|Write))Lock.*|(unlock|tryUnlock|tryConvert).*",
-                    Locks::changeStamped));
+                    LockGuards::changeStamped));
 
-    private Locks() {}
+    private LockGuards() {}
 
     private static @Nullable Object lock(GuardedCall call) throws Throwable {
-        if (!waitsWithoutLimit(call) && JavaLocks.isBusy(call.receiver(), call.place())) {
+        if (!waitsWithoutLimit(call) && JavaLocks.mustTrylockFail(call.receiver(), call.place())) {
             return Boolean.FALSE;
         }
         Object acquired = takeWithoutBlocking(call);
         if (!Boolean.FALSE.equals(acquired)) {
-            JavaLocks.locked(call.receiver(), call.place(), /* shared= */ false, waitsWithoutLimit(call));
+            JavaLocks.reportLocked(call.receiver(), call.place(), /* shared= */ false, waitsWithoutLimit(call));
         }
         return acquired;
     }
@@ -45,12 +45,12 @@ final class Locks {
         if (acquired || onlyTries) {
             return acquired;
         }
-        return Waits.block(call);
+        return WaitGuards.hangOrTimeOut(call);
     }
 
     private static @Nullable Object unlock(GuardedCall call) throws Throwable {
         Object result = call.proceed();
-        JavaLocks.unlocked(call.receiver());
+        JavaLocks.reportUnlocked(call.receiver());
         return result;
     }
 
@@ -60,16 +60,16 @@ final class Locks {
      */
     private static @Nullable Object changeStamped(GuardedCall call) throws Throwable {
         StampedLock lock = (StampedLock) call.receiver();
-        if (call.method().getName().matches("try(Read|Write)Lock") && JavaLocks.isBusy(lock, call.place())) {
+        if (call.method().getName().matches("try(Read|Write)Lock") && JavaLocks.mustTrylockFail(lock, call.place())) {
             // A stamp of zero means that the try has failed.
             return 0L;
         }
         int holdsBefore = holdCount(lock);
-        Object stamp = wouldBlock(lock, call) ? Waits.block(call) : call.proceed();
+        Object stamp = wouldBlock(lock, call) ? WaitGuards.hangOrTimeOut(call) : call.proceed();
         if (holdCount(lock) > holdsBefore) {
-            JavaLocks.locked(lock, call.place(), lock.isReadLocked(), waitsWithoutLimit(call));
+            JavaLocks.reportLocked(lock, call.place(), lock.isReadLocked(), waitsWithoutLimit(call));
         } else if (holdCount(lock) < holdsBefore) {
-            JavaLocks.unlocked(lock);
+            JavaLocks.reportUnlocked(lock);
         }
         return stamp;
     }

@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * table under that name. A load takes it from the table, so it works only in the same process. {@link FieldCopier}
  * already shares the lambdas that exist at boot. This class handles the lambdas that a design creates later.
  */
-final class StatelessFunctions extends Serializer<Object> {
+final class StatelessFunctionSerializer extends Serializer<Object> {
     /** The table from names to objects, with a separate table for each design class. */
     private static final ClassValue<Map<String, Object>> BY_DESIGN = new ClassValue<>() {
         @Override
@@ -40,7 +40,7 @@ final class StatelessFunctions extends Serializer<Object> {
 
     private final Map<String, Object> byName;
 
-    StatelessFunctions(Class<?> design) {
+    StatelessFunctionSerializer(Class<?> design) {
         this.byName = BY_DESIGN.get(design);
     }
 
@@ -100,7 +100,7 @@ final class StatelessFunctions extends Serializer<Object> {
             ReflectedClasses.fields(type).forEach(field -> parts.add(contentName(ReflectedClasses.read(field, object))));
         } else if (covers(type) && object instanceof Serializable) {
             byte[] structure = JdkInternals.serialize(object, part -> {
-                if (!isStructure(part)) {
+                if (!onlyLinksOtherParts(part)) {
                     parts.add(contentName(part));
                 }
             });
@@ -113,7 +113,7 @@ final class StatelessFunctions extends Serializer<Object> {
     }
 
     /** Whether a part of a serialised JDK comparator only links other parts. */
-    static boolean isStructure(Object part) {
+    static boolean onlyLinksOtherParts(Object part) {
         return part instanceof SerializedLambda
                 || part.getClass() == Object[].class
                 || (part instanceof Comparator && ReflectedClasses.isJdk(part.getClass()));

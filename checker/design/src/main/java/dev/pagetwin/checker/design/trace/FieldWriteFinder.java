@@ -27,7 +27,7 @@ import org.objectweb.asm.tree.VarInsnNode;
  * hook, and of the user's methods that it calls, for lines that may write the field. The search is a heuristic, and
  * gives an answer only if exactly one line fits.
  */
-public final class FieldWrites {
+public final class FieldWriteFinder {
     /** The names of library methods that add to or update a collection, an array or a counter. */
     private static final Pattern ADDING_METHODS =
             Pattern.compile("(put|add|push|offer|compute|merge|set|fill|arraycopy|increment|decrement).*");
@@ -71,7 +71,7 @@ public final class FieldWrites {
     /** Whether the field is copied to a variable or passed to a helper, through which any line may write it. */
     private boolean hasAlias;
 
-    private FieldWrites(Class<?> design, Set<String> fieldNames) {
+    private FieldWriteFinder(Class<?> design, Set<String> fieldNames) {
         this.design = design;
         this.fieldNames = fieldNames;
     }
@@ -84,7 +84,7 @@ public final class FieldWrites {
      */
     public static @Nullable String lineOf(Class<?> design, String hook, FieldChange change) {
         String[] fieldNames = change.field().replaceAll(SUBSCRIPT, "").split("\\.");
-        FieldWrites search = new FieldWrites(design, Set.copyOf(List.of(fieldNames)));
+        FieldWriteFinder search = new FieldWriteFinder(design, Set.copyOf(List.of(fieldNames)));
         search.scanMethodsNamed(design, hook);
         return search.hasAlias ? null : search.onlyLineThatFits(change.isRemoval());
     }
@@ -102,9 +102,9 @@ public final class FieldWrites {
 
     /** Scans the methods of this name in a class and its superclasses, as far as they are the user's. */
     private void scanMethodsNamed(Class<?> start, String name) {
-        for (Class<?> type = start; type != null && CodePlace.isUsers(type, design); type = type.getSuperclass()) {
+        for (Class<?> type = start; type != null && CallSourceLocation.isUserClass(type, design); type = type.getSuperclass()) {
             if (scannedMethods.add(type.getName() + "." + name)) {
-                ClassNode code = CodePlace.codeOf(type);
+                ClassNode code = CallSourceLocation.readBytecode(type);
                 for (MethodNode method : code.methods) {
                     if (method.name.equals(name) || method.name.startsWith("lambda$" + name + "$")) {
                         scanMethod(type, code, method);
@@ -122,7 +122,7 @@ public final class FieldWrites {
         ScannedLine line = new ScannedLine(/* place= */ "");
         for (AbstractInsnNode instruction : method.instructions) {
             if (instruction instanceof LineNumberNode number) {
-                line = new ScannedLine(CodePlace.text(type, code.sourceFile, number.line));
+                line = new ScannedLine(CallSourceLocation.formatLine(type, code.sourceFile, number.line));
             } else if (instruction instanceof FieldInsnNode field && fieldNames.contains(field.name)) {
                 scanFieldAccess(field, line);
             } else if (line.hasLoadedField && isArrayStore(instruction.getOpcode())) {
@@ -187,7 +187,7 @@ public final class FieldWrites {
         try {
             Class<?> type =
                     Class.forName(internalName.replace('/', '.'), /* initialize= */ false, design.getClassLoader());
-            return CodePlace.isUsers(type, design) ? type : null;
+            return CallSourceLocation.isUserClass(type, design) ? type : null;
         } catch (ClassNotFoundException | LinkageError e) {
             // A class that cannot be loaded has not run.
             return null;

@@ -15,7 +15,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
  * The Kryo serializer for a {@link ReentrantReadWriteLock} and its two halves, the read lock and the write lock. The
  * whole lock is saved as its hold counts, and a half as a reference to the whole.
  */
-public final class ReadWriteLocks extends Serializer<Object> {
+public final class ReadWriteLockSerializer extends Serializer<Object> {
     /**
      * The lock of each half, for the locks saved so far. A half has no getter for its lock, so it can be saved only
      * after it.

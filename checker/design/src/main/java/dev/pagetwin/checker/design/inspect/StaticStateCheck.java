@@ -16,21 +16,21 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.StampedLock;
 
 /** Refuses a design whose static fields change. Every run and every explored state would share them. Thread-safe. */
-final class StaticState {
+final class StaticStateCheck {
     private final Collection<Class<?>> loadedClasses;
     private final Set<Class<?>> watchedClasses = new HashSet<>();
     private final Map<Field, Long> initialHashes = new LinkedHashMap<>();
 
     /** @param loadedClasses the user's classes; a live view, since any hook may load another */
-    StaticState(Collection<Class<?>> loadedClasses) {
+    StaticStateCheck(Collection<Class<?>> loadedClasses) {
         this.loadedClasses = loadedClasses;
     }
 
     /** @throws Unsupported if a static field has changed since its class was first seen */
-    synchronized void check() {
+    synchronized void requireUnchanged() {
         for (Class<?> type : loadedClasses) {
             if (watchedClasses.add(type)) {
-                ReflectedClasses.staticFields(type).forEach(StaticState::refuseSharedLocks);
+                ReflectedClasses.staticFields(type).forEach(StaticStateCheck::refuseSharedLocks);
                 ReflectedClasses.staticFields(type).forEach(field -> initialHashes.put(field, hash(field)));
             }
         }

@@ -17,8 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Helpers for the class path of a user's design. They parse the text of {@code --classpath}, and list the entries of a
  * class loader.
  */
-public final class ClassPath {
-    private ClassPath() {}
+public final class DesignClassPath {
+    private DesignClassPath() {}
 
     /**
      * Reads a class path as {@code java} does: {@code dir/*} is the jars in a directory, an empty entry is the working
@@ -45,7 +45,7 @@ public final class ClassPath {
     }
 
     /** The entries of a class path, whether they exist or not. A wildcard such as {@code lib/*} gives its directory. */
-    public static List<Path> places(String text) {
+    public static List<Path> pathsToWatch(String text) {
         return Stream.of(text.split(File.pathSeparator, -1))
                 .map(entry -> Path.of(entry.replaceFirst("\\*$", "")).toAbsolutePath())
                 .toList();
@@ -68,7 +68,7 @@ public final class ClassPath {
      * The existing class path entries of a loader's parents, and then of the loader itself. A null loader gives the
      * JVM's class path.
      */
-    static List<Path> of(@Nullable ClassLoader loader) {
+    static List<Path> entriesOf(@Nullable ClassLoader loader) {
         if (loader == null) {
             return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
                     .filter(entry -> !entry.isEmpty())
@@ -76,7 +76,7 @@ public final class ClassPath {
                     .filter(Files::exists)
                     .toList();
         }
-        List<Path> entries = new ArrayList<>(of(loader.getParent()));
+        List<Path> entries = new ArrayList<>(entriesOf(loader.getParent()));
         if (loader instanceof URLClassLoader withUrls) {
             Stream.of(withUrls.getURLs())
                     .filter(url -> url.getProtocol().equals("file"))

@@ -28,7 +28,7 @@ import org.objectweb.asm.tree.ClassNode;
  * <p>Classes are given by their internal names, such as {@code example/BySlot}. A signature is a method's name followed
  * by its descriptor, such as {@code save()[J}.
  */
-final class DesignCode {
+final class ReachableCode {
     /** A class file, as it is on disk and parsed. */
     record ClassFile(byte[] bytes, ClassNode type) {}
 
@@ -42,7 +42,7 @@ final class DesignCode {
     /** The classes of which the reachable code creates instances. */
     private final Set<String> instantiated = new HashSet<>();
 
-    private DesignCode(Function<String, @Nullable URL> classpath) {
+    private ReachableCode(Function<String, @Nullable URL> classpath) {
         this.classpath = classpath;
     }
 
@@ -52,10 +52,10 @@ final class DesignCode {
      * @param design the internal name of its class, such as {@code example/BySlot}
      * @param classpath finds the file of one of the user's classes, by its full name
      */
-    static DesignCode read(String design, Function<String, @Nullable URL> classpath) {
-        DesignCode code = new DesignCode(classpath);
-        code.instantiate(design);
-        code.constructors(design).forEach(code::add);
+    static ReachableCode read(String design, Function<String, @Nullable URL> classpath) {
+        ReachableCode code = new ReachableCode(classpath);
+        code.markInstantiated(design);
+        code.publicConstructors(design).forEach(code::markReachable);
         return code;
     }
 
@@ -65,7 +65,7 @@ final class DesignCode {
     }
 
     /** The public constructors of a class. */
-    List<DesignMethod> constructors(String type) {
+    List<DesignMethod> publicConstructors(String type) {
         return declaredIn(type).filter(DesignMethod::isPublicConstructor).toList();
     }
 
@@ -74,20 +74,20 @@ final class DesignCode {
         return methods.stream()
                 .map(method -> method.owner().name)
                 .distinct()
-                .flatMap(name -> file(name).stream())
+                .flatMap(name -> findClassFile(name).stream())
                 .toList();
     }
 
     /** The methods that a class declares, followed by the methods of its supertypes. */
-    Stream<DesignMethod> withInherited(String type) {
-        return Stream.concat(declaredIn(type), supertypes(type).flatMap(this::withInherited));
+    Stream<DesignMethod> declaredAndInheritedMethods(String type) {
+        return Stream.concat(declaredIn(type), supertypes(type).flatMap(this::declaredAndInheritedMethods));
     }
 
     /**
      * The methods that a call may run. For a virtual call, that is the implementation in each instantiated subtype, or
      * the named method itself if it is private.
      */
-    Stream<DesignMethod> targets(DesignMethod.Callee callee) {
+    Stream<DesignMethod> possibleTargets(DesignMethod.Callee callee) {
         if (!callee.virtual()) {
             return resolve(callee.owner(), callee.signature());
         }
@@ -102,7 +102,7 @@ final class DesignCode {
      * user's code.
      */
     Stream<DesignMethod> resolve(String type, String signature) {
-        return withInherited(type)
+        return declaredAndInheritedMethods(type)
                 .filter(method -> method.signature().equals(signature))
                 .limit(1);
     }
@@ -112,39 +112,39 @@ final class DesignCode {
     }
 
     /** Notes that a class has instances, which makes all its instance methods reachable. */
-    private void instantiate(String type) {
+    private void markInstantiated(String type) {
         if (instantiated.add(type)) {
-            withInherited(type)
+            declaredAndInheritedMethods(type)
                     .filter(DesignMethod::isCallableOnInstance)
                     .toList()
-                    .forEach(this::add);
+                    .forEach(this::markReachable);
         }
     }
 
     /** Adds a reachable method, and everything that it refers to. */
-    private void add(DesignMethod method) {
+    private void markReachable(DesignMethod method) {
         if (!methods.add(method)) {
             return;
         }
         for (DesignMethod.Callee callee : method.allCallees()) {
             if (callee.signature().startsWith("<init>") && !method.isSuperConstructor(callee)) {
-                instantiate(callee.owner());
+                markInstantiated(callee.owner());
             }
-            resolve(callee.owner(), callee.signature()).toList().forEach(this::add);
+            resolve(callee.owner(), callee.signature()).toList().forEach(this::markReachable);
         }
     }
 
     private Stream<DesignMethod> declaredIn(String type) {
-        return file(type).stream()
+        return findClassFile(type).stream()
                 .flatMap(file -> file.type().methods.stream().map(method -> new DesignMethod(file.type(), method)));
     }
 
     private Stream<String> supertypes(String type) {
-        return file(type).stream()
+        return findClassFile(type).stream()
                 .flatMap(file -> Stream.concat(Stream.of(file.type().superName), file.type().interfaces.stream()));
     }
 
-    private Optional<ClassFile> file(String type) {
+    private Optional<ClassFile> findClassFile(String type) {
         return files.computeIfAbsent(type, this::readFile);
     }
 

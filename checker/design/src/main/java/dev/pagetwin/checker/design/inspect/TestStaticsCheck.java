@@ -38,14 +38,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The test's copy counts as unset if it equals the fresh or the inspected copy. Objects from different class loaders
  * are never {@code equals}, so the copies are compared by a hash of their contents ({@link PortableHash}).
  */
-public final class TestStatics {
+public final class TestStaticsCheck {
     /** For a design that no test has loaded before. */
-    public static final TestStatics NONE = new TestStatics(Map.of());
+    public static final TestStaticsCheck NONE = new TestStaticsCheck(Map.of());
 
     /** For the test's copy of each field, a predicate that accepts the values that count as unset. */
     private final Map<Field, Predicate<@Nullable Object>> isUnsetByField;
 
-    private TestStatics(Map<Field, Predicate<@Nullable Object>> isUnsetByField) {
+    private TestStaticsCheck(Map<Field, Predicate<@Nullable Object>> isUnsetByField) {
         this.isUnsetByField = isUnsetByField;
     }
 
@@ -58,7 +58,7 @@ public final class TestStatics {
      * @param inspected the classes in which the design has run
      * @throws BadInput if a field holds a lambda that a test could replace unnoticed
      */
-    public static TestStatics of(
+    public static TestStaticsCheck learnDefaults(
             StaticReads code, ClassLoader test, ClassLoader fresh, Collection<Class<?>> inspected) {
         Map<Field, Boolean> isCacheByField = SettableStatics.find(code, fresh, inspected);
         Map<Field, Predicate<@Nullable Object>> isUnsetByField = new LinkedHashMap<>();
@@ -70,7 +70,7 @@ public final class TestStatics {
             Field testCopy = copyIn(test, freshCopy);
             isUnsetByField.put(testCopy, acceptUnsetValues(read(freshCopy), read(inspectedCopy), isUsedCache));
         });
-        return new TestStatics(isUnsetByField);
+        return new TestStaticsCheck(isUnsetByField);
     }
 
     /**
@@ -78,7 +78,7 @@ public final class TestStatics {
      *
      * @throws BadInput if the test has set a field
      */
-    public void check() {
+    public void requireUnset() {
         isUnsetByField.forEach((field, isUnset) -> {
             if (!isUnset.test(read(field))) {
                 throw refusal(field, "the test has set this static field");
@@ -116,7 +116,7 @@ public final class TestStatics {
     /**
      * Compares the test's cache with the cache that the design has filled, on the keys that are in both. A key that
      * only the test's cache has can be ignored. If the design looked up that key later, it would add an entry to its
-     * own cache. {@link StaticState} would then refuse the design, because a static field has changed.
+     * own cache. {@link StaticStateCheck} would then refuse the design, because a static field has changed.
      */
     private static boolean agreesOnCommonKeys(Map<Long, Long> testCache, Map<Long, Long> computed) {
         for (Map.Entry<Long, Long> entry : testCache.entrySet()) {
@@ -131,7 +131,7 @@ public final class TestStatics {
     /** The hash of each value of a map, by the hash of its key. */
     private static Map<Long, Long> entryHashes(Object map) {
         Map<Long, Long> entries = new HashMap<>();
-        TableEntry.of(map).forEach(entry -> entries.put(PortableHash.of(entry.key()), PortableHash.of(entry.value())));
+        TableEntry.entriesOf(map).forEach(entry -> entries.put(PortableHash.of(entry.key()), PortableHash.of(entry.value())));
         return entries;
     }
 

@@ -18,8 +18,8 @@ import java.util.function.Consumer;
  * which a booting kernel creates its parts, with the parts replaced that must call the design. The hooks for saving
  * tags need no wiring, since the kernel's constructor takes them.
  */
-public final class Wiring {
-    private Wiring() {}
+public final class HookWiring {
+    private HookWiring() {}
 
     /** The code paths for a design. While the kernel boots, {@code services} gets what is attached to the design. */
     public static Paths paths(DesignHooks design, Consumer<Object> services) {

@@ -26,7 +26,7 @@ import org.objectweb.asm.tree.MethodNode;
  * 43 lines of the design ran" and "never ran: Pool.java:17-19 in free()". A line has run if any of its instructions has
  * run.
  */
-final class LineNotes {
+final class LineCoverageNotes {
     /** A method as the source has it, together with its lambdas. */
     private record SourceMethod(String file, String owner, String name) {}
 
@@ -42,13 +42,13 @@ final class LineNotes {
     private final Set<FileLine> linesThatRan = new HashSet<>();
     private final Set<String> classesWithoutLineNumbers = new TreeSet<>();
 
-    LineNotes(Set<DesignMethod> testable, ExecutionDataStore probes) {
+    LineCoverageNotes(Set<DesignMethod> testable, ExecutionDataStore probes) {
         this.testable = testable;
         this.probes = probes;
     }
 
     /** Adds the lines of a class's testable methods. */
-    void add(DesignCode.ClassFile file) {
+    void addClass(ReachableCode.ClassFile file) {
         Map<String, IMethodCoverage> bySignature = new HashMap<>();
         try {
             Analyzer analyzer = new Analyzer(probes, classCoverage -> {

@@ -15,7 +15,7 @@ import org.objectweb.asm.Type;
  * Rewrites one method of a design so that it reports to {@link JavaLocks} each monitor that it enters. If the method is
  * a hook, which the kernel calls, it also reports each return, since no lock may be held then.
  */
-final class LockingMethod extends MethodVisitor {
+final class MonitorReportingVisitor extends MethodVisitor {
     /** The name and descriptor of each hook. */
     private static final Set<String> HOOKS = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
             .flatMap(hooks -> Stream.of(hooks.getMethods()))
@@ -29,7 +29,7 @@ final class LockingMethod extends MethodVisitor {
     private final boolean isHook;
     private int line;
 
-    LockingMethod(MethodVisitor next, String className, String sourceFile, int access, String name, String descriptor) {
+    MonitorReportingVisitor(MethodVisitor next, String className, String sourceFile, int access, String name, String descriptor) {
         super(Opcodes.ASM9, next);
         this.className = className;
         this.sourceFile = sourceFile;

@@ -20,14 +20,14 @@ import org.objectweb.asm.Type;
  * <p>Each catch block also gets a call of {@link CallGuards#beforeCatch}, so that the design cannot swallow a fatal
  * error.
  */
-final class CountingMethod extends MethodVisitor {
+final class WorkCountingVisitor extends MethodVisitor {
     /** The labels before the current instruction. A jump to one of them goes backward. */
     private final Set<Label> visitedLabels = new HashSet<>();
 
     private final Set<Label> catchBlocks = new HashSet<>();
     private boolean atCatchBlock;
 
-    CountingMethod(MethodVisitor to) {
+    WorkCountingVisitor(MethodVisitor to) {
         super(Opcodes.ASM9, to);
     }
 
