@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.storage;
+import static dev.pagetwin.checker.model.bug.BugBuilder.tagStorageBug;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.model.design.Reference;
@@ -21,45 +21,45 @@ import java.util.function.Function;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
  * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
  * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
- * {@link Row}.
+ * {@link BugBuilder}.
  */
 final class BlockBugs {
     private BlockBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // Two tag storage blocks are reserved where one is enough.
-            storage("tagstorage-v2-blocks", "tiny-storage-large", "TagBlockCountMatchesUsers")
-                    .from("review of \"[PATCH RFC v2 16/27] arm64: mte: Manage tag storage on page allocation\"")
-                    .in(range(RfcBlockRange.V2::new)),
+            tagStorageBug("tagstorage-v2-blocks", "tiny-storage-large", "TagBlockCountMatchesUsers")
+                    .withOrigin("review of \"[PATCH RFC v2 16/27] arm64: mte: Manage tag storage on page allocation\"")
+                    .inDesign(range(RfcBlockRange.V2::new)),
             // The last folio of a region reserves memory beyond the tag storage.
-            storage("tagstorage-v2-past-the-end", "tiny-storage-end", AGREEMENT)
-                    .from("derived from RFC v2 of " + Subjects.TAG_STORAGE)
-                    .in(range(RfcBlockRange.V2::new).with(PageAlloc.class, k -> new PageAlloc(k) {
+            tagStorageBug("tagstorage-v2-past-the-end", "tiny-storage-end", AGREEMENT)
+                    .withOrigin("derived from RFC v2 of " + Subjects.TAG_STORAGE)
+                    .inDesign(range(RfcBlockRange.V2::new).with(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
                         public boolean unavailableForData(@PfnNo int frame) {
                             return super.unavailableForData(frame) || k.storage.users(frame) > 0;
                         }
                     })),
             // One tag storage block is reserved where two are needed.
-            storage("tagstorage-v3-blocks", "tiny-storage-order", "TagBlockCountMatchesUsers")
-                    .from("derived from RFC v3 of " + Subjects.TAG_STORAGE)
-                    .in(range(RfcBlockRange.V3::new)),
+            tagStorageBug("tagstorage-v3-blocks", "tiny-storage-order", "TagBlockCountMatchesUsers")
+                    .withOrigin("derived from RFC v3 of " + Subjects.TAG_STORAGE)
+                    .inDesign(range(RfcBlockRange.V3::new)),
             // The tags of one page overwrite the data of another.
-            storage("tagstorage-v3-corrupts-data", "tiny-storage-beside", "ProgramReadsItsData")
-                    .from("derived from RFC v3 of " + Subjects.TAG_STORAGE)
-                    .in(range(RfcBlockRange.V3::new)),
+            tagStorageBug("tagstorage-v3-corrupts-data", "tiny-storage-beside", "ProgramReadsItsData")
+                    .withOrigin("derived from RFC v3 of " + Subjects.TAG_STORAGE)
+                    .inDesign(range(RfcBlockRange.V3::new)),
             // A folio spans two three-page tag storage blocks, but only one is reserved.
-            storage("tagstorage-v3-fixed-blocks", "tiny-storage-odd", "TagBlockCountMatchesUsers")
-                    .from("synthetic: a partial fix for RFC v3 of " + Subjects.TAG_STORAGE)
-                    .in(range(RfcBlockRange.Reply::new)),
+            tagStorageBug("tagstorage-v3-fixed-blocks", "tiny-storage-odd", "TagBlockCountMatchesUsers")
+                    .withOrigin("synthetic: a partial fix for RFC v3 of " + Subjects.TAG_STORAGE)
+                    .inDesign(range(RfcBlockRange.Reply::new)),
             // A misaligned region makes a folio span two tag storage blocks.
-            storage("tagstorage-region-start", "tiny-storage-start", "TagBlockCountMatchesUsers")
-                    .from("derived from " + Subjects.TAG_STORAGE)
-                    .in(range(RfcBlockRange.V2::new)),
+            tagStorageBug("tagstorage-region-start", "tiny-storage-start", "TagBlockCountMatchesUsers")
+                    .withOrigin("derived from " + Subjects.TAG_STORAGE)
+                    .inDesign(range(RfcBlockRange.V2::new)),
             // A tag storage block counts reservations instead of pages.
-            storage("tagstorage-counts-reservations", "tiny-storage-large", "TagBlockCountMatchesUsers")
-                    .from("a prototype that preceded " + Subjects.TAG_STORAGE)
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-counts-reservations", "tiny-storage-large", "TagBlockCountMatchesUsers")
+                    .withOrigin("a prototype that preceded " + Subjects.TAG_STORAGE)
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void take(@PfnNo int block, int more) {
                             super.take(block, 1);
@@ -71,16 +71,16 @@ final class BlockBugs {
                         }
                     }),
             // Freeing the last tagged page does not release its tag storage block.
-            storage("tagstorage-last-page-keeps-block", "tag-storage+migration", "TagBlockCountMatchesUsers")
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-last-page-keeps-block", "tag-storage+migration", "TagBlockCountMatchesUsers")
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void release(@PfnNo int block, int less) {
                             super.release(block, Math.min(less, users(block) - 1));
                         }
                     }),
             // A tag storage block does not count its second page.
-            storage("tagstorage-second-page-not-counted", "tiny-storage-protect", "TagBlockCountMatchesUsers")
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-second-page-not-counted", "tiny-storage-protect", "TagBlockCountMatchesUsers")
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void take(@PfnNo int block, int more) {
                             if (users(block) == 0) {
@@ -89,17 +89,17 @@ final class BlockBugs {
                         }
                     }),
             // Only a folio's head page is marked as having tag storage.
-            storage("tagstorage-marks-head-only", "tiny-storage-large", "TagStorageCoversFolio")
-                    .from("derived from " + Subjects.TAG_STORAGE)
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-marks-head-only", "tiny-storage-large", "TagStorageCoversFolio")
+                    .withOrigin("derived from " + Subjects.TAG_STORAGE)
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void setReserved(@PfnNo int head, int pages) {
                             super.setReserved(head, 1);
                         }
                     }),
             // Freeing one page of a split folio releases the tag storage of both.
-            storage("tagstorage-split-frees-first", "tiny-storage-split", "TagBlockCountMatchesUsers")
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-split-frees-first", "tiny-storage-split", "TagBlockCountMatchesUsers")
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void release(@PfnNo int block, int less) {
                             super.release(block, users(block));

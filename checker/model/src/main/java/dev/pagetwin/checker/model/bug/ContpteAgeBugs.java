@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.contpte;
+import static dev.pagetwin.checker.model.bug.BugBuilder.contpteBug;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.arch.contpte.ContpteTables;
@@ -15,16 +15,16 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
  * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
  * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
- * {@link Row}.
+ * {@link BugBuilder}.
  */
 final class ContpteAgeBugs {
     private ContpteAgeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // MADV_COLD clears the dirty bit of a contpte block.
-            contpte("cold-clears-dirty", "contpte+aging", AGREEMENT)
-                    .from("review of " + Subjects.LAZYFREE)
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("cold-clears-dirty", "contpte+aging", AGREEMENT)
+                    .withOrigin("review of " + Subjects.LAZYFREE)
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean hasFlag(int flags, int flag) {
                             // The bug is "|" for "&", so that every flag seems to be requested.
@@ -32,9 +32,9 @@ final class ContpteAgeBugs {
                         }
                     }),
             // A write that races with MADV_COLD loses its dirty bit.
-            contpte("cold-not-atomic", "contpte+aging", AGREEMENT)
-                    .from("review of " + Subjects.LAZYFREE)
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("cold-not-atomic", "contpte+aging", AGREEMENT)
+                    .withOrigin("review of " + Subjects.LAZYFREE)
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearFlags(int mm, int va, int flags) {
                             // A separate read and write, in place of an atomic update.
@@ -42,17 +42,17 @@ final class ContpteAgeBugs {
                         }
                     }),
             // MADV_FREE cleans only the first contpte block of a batch.
-            contpte("madv-free-stops-at-first-block", "tiny-contpte-age-blocks", AGREEMENT)
-                    .from("review of " + Subjects.LAZYFREE)
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("madv-free-stops-at-first-block", "tiny-contpte-age-blocks", AGREEMENT)
+                    .withOrigin("review of " + Subjects.LAZYFREE)
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected int end(int va, int count) {
                             return va + 1;
                         }
                     }),
             // A contpte unfold loses an access flag.
-            contpte("convert-forgets-young", "contpte+mprotect", "FolioPtesAgeTogether")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("convert-forgets-young", "contpte+mprotect", "FolioPtesAgeTogether")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long clearBlock(int mm, int first, long pte) {
                             long withFlagsOfBlock = super.clearBlock(mm, first, pte);
@@ -60,8 +60,8 @@ final class ContpteAgeBugs {
                         }
                     }),
             // ptep_get misses an access flag set elsewhere in the contpte block.
-            contpte("ptep-get-forgets-young", "contpte+aging", AGREEMENT)
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("ptep-get-forgets-young", "contpte+aging", AGREEMENT)
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long gathered(int mm, int va, long word) {
                             long pte = super.gathered(mm, va, word);
@@ -69,8 +69,8 @@ final class ContpteAgeBugs {
                         }
                     }),
             // A contpte block stays young after reclaim ages it.
-            contpte("reference-clears-one", "contpte+aging", "AccessFlagFollowsUse")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("reference-clears-one", "contpte+aging", "AccessFlagFollowsUse")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearYoungOfBlock(int mm, int va) {
                             // Round down to the first page of the block, and age only that PTE.
@@ -79,8 +79,8 @@ final class ContpteAgeBugs {
                         }
                     }),
             // Aging a contpte block leaves it young in the TLB.
-            contpte("reference-forgets-flush", "contpte+aging", "AgedPteIsFlushed")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("reference-forgets-flush", "contpte+aging", "AgedPteIsFlushed")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearFlushYoung(int mm, int va) {
                             if (PteCodec.isCont(word(mm, va))) {
@@ -91,16 +91,16 @@ final class ContpteAgeBugs {
                         }
                     }),
             // Ageing clears PTE_CONT in one PTE of a contpte block.
-            contpte("reference-unfolds-one", "contpte+aging", "BreakBeforeMake")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("reference-unfolds-one", "contpte+aging", "BreakBeforeMake")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearYoungOfBlock(int mm, int va) {
                             write(mm, va, PteCodec.mkOld(PteCodec.withoutCont(word(mm, va))));
                         }
                     }),
             // A batched clear returns the first PTE as it was before the clear.
-            contpte("batch-clear-takes-first-only", "tiny-contpte-age-blocks", AGREEMENT)
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("batch-clear-takes-first-only", "tiny-contpte-age-blocks", AGREEMENT)
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         public long getAndClearAll(int mm, int va, int count) {
                             long pte = PteCodec.withoutCont(get(mm, va));

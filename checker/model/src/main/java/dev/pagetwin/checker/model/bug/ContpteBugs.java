@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.contpte;
+import static dev.pagetwin.checker.model.bug.BugBuilder.contpteBug;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.model.design.ContpteDesign;
@@ -16,39 +16,39 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
  * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
  * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
- * {@link Row}.
+ * {@link BugBuilder}.
  */
 final class ContpteBugs {
     private ContpteBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // mremap folds a contpte block whose first PFN is misaligned.
-            contpte("fold-ignores-pfn-alignment", "tiny-contpte-blocks", "ContpteBlockIsAligned")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("fold-ignores-pfn-alignment", "tiny-contpte-blocks", "ContpteBlockIsAligned")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isLastFrame(long pte) {
                             return true;
                         }
                     }),
             // Adjacent pages of two folios are folded into one contpte block.
-            contpte("fold-ignores-folios", "tiny-large", "ContpteBlockIsOneFolio")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("fold-ignores-folios", "tiny-large", "ContpteBlockIsOneFolio")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isOneFolio(int mm, int va, long pte) {
                             return true;
                         }
                     }),
             // mprotect of one page in a contpte block also protects its neighbour.
-            contpte("fold-ignores-siblings", "contpte+mprotect", AGREEMENT)
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("fold-ignores-siblings", "contpte+mprotect", AGREEMENT)
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isUniform(int mm, int va, long pte) {
                             return true;
                         }
                     }),
             // A contpte fold spreads PROT_MTE to a neighbouring page.
-            contpte("fold-ignores-attribute", "contpte+mprotect", AGREEMENT)
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("fold-ignores-attribute", "contpte+mprotect", AGREEMENT)
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean matches(long word, long expected) {
                             // Give the PTE the expected memory type first, so that the types always match.
@@ -56,16 +56,16 @@ final class ContpteBugs {
                         }
                     }),
             // PROT_NONE PTEs are folded into a contpte block.
-            contpte("fold-accepts-prot-none", "contpte+mprotect", AGREEMENT)
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("fold-accepts-prot-none", "contpte+mprotect", AGREEMENT)
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isFoldable(long pte) {
                             return PteCodec.isPresent(pte);
                         }
                     }),
             // A contpte unfold loses a dirty bit.
-            contpte("convert-forgets-dirty", "contpte+mprotect", AGREEMENT)
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("convert-forgets-dirty", "contpte+mprotect", AGREEMENT)
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long clearBlock(int mm, int first, long pte) {
                             long withFlagsOfBlock = super.clearBlock(mm, first, pte);
@@ -73,24 +73,24 @@ final class ContpteBugs {
                         }
                     }),
             // A contpte unfold skips the TLB flush.
-            contpte("convert-forgets-flush", "contpte+zap", "BreakBeforeMake")
-                    .from("synthetic: the TLB flush elision of commit 83bbd6be7d17 without its precondition")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("convert-forgets-flush", "contpte+zap", "BreakBeforeMake")
+                    .withOrigin("synthetic: the TLB flush elision of commit 83bbd6be7d17 without its precondition")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushBlock(int mm, int first) {}
                     }),
             // A contpte unfold does not flush the TLB of a device that shares the page tables.
-            contpte("convert-forgets-device", "contpte+zap", "BreakBeforeMake")
-                    .from("synthetic: the TLB flush elision of commit 83bbd6be7d17 without its precondition")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("convert-forgets-device", "contpte+zap", "BreakBeforeMake")
+                    .withOrigin("synthetic: the TLB flush elision of commit 83bbd6be7d17 without its precondition")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushBlock(int mm, int first) {
                             flushed(mm, first, block(), /* devices= */ false);
                         }
                     }),
             // A contpte unfold zeroes the tags of its pages.
-            contpte("convert-zeroes-tags", "tiny-large", "NoLostTags")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("convert-zeroes-tags", "tiny-large", "NoLostTags")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void syncTags(int mm, int va, long pte) {
                             if (PteCodec.isTagged(pte)) {
@@ -99,36 +99,36 @@ final class ContpteBugs {
                         }
                     }),
             // Unmapping one page of a contpte block does not unfold it.
-            contpte("set-forgets-unfold", "contpte+zap", "ContpteBlockIsWhole")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("set-forgets-unfold", "contpte+zap", "ContpteBlockIsWhole")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void tryUnfold(int mm, int va) {}
                     }),
             // mremap moves a single PTE with PTE_CONT still set.
-            contpte("set-keeps-cont", "contpte+mremap", "ContpteBlockIsWhole")
-                    .from("synthetic, from the review of v2 of " + Subjects.CONTPTE)
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("set-keeps-cont", "contpte+mremap", "ContpteBlockIsWhole")
+                    .withOrigin("synthetic, from the review of v2 of " + Subjects.CONTPTE)
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long stripped(long pte) {
                             return pte;
                         }
                     }),
             // A batched unmap of half a contpte block leaves PTE_CONT on the rest.
-            contpte("clear-full-keeps-cont", "tiny-contpte-four", "ContpteBlockIsWhole")
-                    .from("v1 and v2 of " + Subjects.CONTPTE)
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("clear-full-keeps-cont", "tiny-contpte-four", "ContpteBlockIsWhole")
+                    .withOrigin("v1 and v2 of " + Subjects.CONTPTE)
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldToClear(int mm, int va, int count) {}
                     }),
             // A range that ends inside a contpte block does not unfold it.
-            contpte("partial-unfolds-first-only", "tiny-contpte-blocks", "ContpteBlockIsWhole")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("partial-unfolds-first-only", "tiny-contpte-blocks", "ContpteBlockIsWhole")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldLast(int mm, int va, int count) {}
                     }),
             // A range longer than a contpte block is assumed to cover whole blocks.
-            contpte("partial-by-length", "tiny-contpte-blocks", "ContpteBlockIsWhole")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("partial-by-length", "tiny-contpte-blocks", "ContpteBlockIsWhole")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldEnds(int mm, int va, int count) {
                             if (count < block()) {
@@ -137,36 +137,36 @@ final class ContpteBugs {
                         }
                     }),
             // fork loses the hardware dirty state when it write-protects a contpte block.
-            contpte("wrprotect-loses-dirty", "contpte+fork", AGREEMENT)
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("wrprotect-loses-dirty", "contpte+fork", AGREEMENT)
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long wrprotected(long word) {
                             return super.wrprotected(PteCodec.softwareOnly(word));
                         }
                     }),
             // fork write-protects only one PTE of a contpte block.
-            contpte("wrprotect-keeps-cont", "contpte+fork", "ContpteBlockIsUniform")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("wrprotect-keeps-cont", "contpte+fork", "ContpteBlockIsUniform")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldToProtect(int mm, int va, int count) {}
                     }),
             // A writable, dirty PTE keeps PTE_RDONLY.
-            contpte("set-keeps-rdonly", "contpte+mremap", "DirtyForHardware")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("set-keeps-rdonly", "contpte+mremap", "DirtyForHardware")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long stripped(long pte) {
                             return super.stripped(PteCodec.isPresent(pte) ? PteCodec.softwareOnly(pte) : pte);
                         }
                     }),
             // Dirtying a contpte block leaves a stale read-only TLB entry.
-            contpte("flags-forget-flush", "tiny-contpte-four", "NoStaleTranslation")
-                    .from("v1 of " + Subjects.CONTPTE)
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("flags-forget-flush", "tiny-contpte-four", "NoStaleTranslation")
+                    .withOrigin("v1 of " + Subjects.CONTPTE)
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushFlags(int mm, int va) {}
                     }),
             // exit leaves a contpte block half cleared.
-            contpte("contpte-v2-exit-keeps-cont", "contpte+fork", "ContpteBlockIsWhole")
-                    .from("v1 and v2 of " + Subjects.CONTPTE)
-                    .in(ContpteDesign.V2));
+            contpteBug("contpte-v2-exit-keeps-cont", "contpte+fork", "ContpteBlockIsWhole")
+                    .withOrigin("v1 and v2 of " + Subjects.CONTPTE)
+                    .inDesign(ContpteDesign.V2));
 }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.contpte;
+import static dev.pagetwin.checker.model.bug.BugBuilder.contpteBug;
 
 import dev.pagetwin.impl.arch.contpte.ContpteBbml3;
 import dev.pagetwin.impl.arch.contpte.ContpteTables;
@@ -13,15 +13,15 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
  * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
  * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
- * {@link Row}.
+ * {@link BugBuilder}.
  */
 final class ContpteRaceBugs {
     private ContpteRaceBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // ptep_get() misses a dirty bit in another PTE of the block.
-            contpte("ptep-get-forgets-dirty", "contpte+zap", "NoLostDirtyBit")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("ptep-get-forgets-dirty", "contpte+zap", "NoLostDirtyBit")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long gathered(int mm, int va, long word) {
                             return PteCodec.canonical(
@@ -29,8 +29,8 @@ final class ContpteRaceBugs {
                         }
                     }),
             // An unfold loses the dirty bit of a racing store.
-            contpte("convert-not-atomic", "contpte+zap", "NoLostDirtyBit")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("convert-not-atomic", "contpte+zap", "NoLostDirtyBit")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long clearBlock(int mm, int first, long pte) {
                             long gathered = gathered(mm, first, pte);
@@ -39,8 +39,8 @@ final class ContpteRaceBugs {
                         }
                     }),
             // fork loses the dirty bit of a racing store.
-            contpte("wrprotect-not-atomic", "contpte+fork", "NoLostDirtyBit")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("wrprotect-not-atomic", "contpte+fork", "NoLostDirtyBit")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         public void wrprotectAll(int mm, int va, int count) {
                             unfoldToProtect(mm, va, count);
@@ -51,24 +51,24 @@ final class ContpteRaceBugs {
                         }
                     }),
             // GUP-fast takes the dirty bit of another folio.
-            contpte("lockless-ignores-pfn", "tiny-contpte-replace", "LocklessReadIsConsistent")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("lockless-ignores-pfn", "tiny-contpte-replace", "LocklessReadIsConsistent")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isOfSameBlock(long neighbour, long expected) {
                             return super.isOfSameBlock(PteCodec.withPfnOf(neighbour, expected), expected);
                         }
                     }),
             // An unfold flushes only the TLB of its own CPU.
-            contpte("convert-flushes-locally", "contpte+zap", "BreakBeforeMake")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpteBug("convert-flushes-locally", "contpte+zap", "BreakBeforeMake")
+                    .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushBlock(int mm, int first) {
                             flushedLocally(mm, first, block());
                         }
                     }),
             // An unfold leaves out the flush on a CPU with BBML2.
-            contpte("convert-trusts-bbml2", "contpte+zap@bbml2", "BreakBeforeMake")
-                    .inTables(k -> new ContpteBbml3(k.geometry, k.frames, k.arch) {
+            contpteBug("convert-trusts-bbml2", "contpte+zap@bbml2", "BreakBeforeMake")
+                    .replacingPageTables(k -> new ContpteBbml3(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean allowsTwoSizes() {
                             return cpu().bbmLevel() >= 2;

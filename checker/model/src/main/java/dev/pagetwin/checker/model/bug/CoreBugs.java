@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.bug;
-import static dev.pagetwin.checker.model.bug.Row.visible;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBugInResults;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.Ids;
@@ -27,84 +27,84 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
  * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
  * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. A {@code visible} bug must show in the result of a step. See {@link Row}.
+ * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
  */
 final class CoreBugs {
     private CoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // A tag store always writes the first granule.
-            bug("access", "stg-writes-first-granule", "medium", "ContentChangesAsRequested")
-                    .in(Stg.class, k -> new Stg(k) {
+            mteBug("access", "stg-writes-first-granule", "medium", "ContentChangesAsRequested")
+                    .replacing(Stg.class, k -> new Stg(k) {
                         @Override
                         public long stg(int mm, int va, int granule, int tag) {
                             return super.stg(mm, va, /* granule= */ 0, tag);
                         }
                     }),
             // swapoff leaves a slot in the swap slot cache.
-            bug("swap", "swapoff-keeps-slot-cache", "small-mix", "SlotIsWellFormed")
-                    .in(Swapoff.class, k -> new Swapoff(k) {
+            mteBug("swap", "swapoff-keeps-slot-cache", "small-mix", "SlotIsWellFormed")
+                    .replacing(Swapoff.class, k -> new Swapoff(k) {
                         @Override
                         protected void drain() {}
                     }),
             // fork copies a swap entry without raising the swap count.
-            bug("fork", "fork-forgets-swap-duplicate", "swap+fork", "SwapCountMatchesEntries")
-                    .in(Fork.class, k -> new Fork(k) {
+            mteBug("fork", "fork-forgets-swap-duplicate", "swap+fork", "SwapCountMatchesEntries")
+                    .replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected boolean duplicate(int slot) {
                             return true;
                         }
                     }),
             // fork raises the swap count but does not copy the swap entry.
-            bug("fork", "fork-skips-swap-entries", "swap+fork", "EmptyEntryReadsZero")
-                    .in(Fork.class, k -> new Fork(k) {
+            mteBug("fork", "fork-skips-swap-entries", "swap+fork", "EmptyEntryReadsZero")
+                    .replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected void copySwap(int mm, int child, int va, long pte) {
                             setParent(mm, va, PteCodec.swapShared(pte));
                         }
                     }),
             // fork copies the PTEs of a VM_WIPEONFORK VMA.
-            bug("fork", "fork-ignores-wipeonfork", "fork+zero-page", AGREEMENT).in(Fork.class, k -> new Fork(k) {
+            mteBug("fork", "fork-ignores-wipeonfork", "fork+zero-page", AGREEMENT).replacing(Fork.class, k -> new Fork(k) {
                 @Override
                 protected boolean needsCopy(int mm, int va) {
                     return !VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)));
                 }
             }),
             // fork shares a page without write-protecting it.
-            bug("fork", "fork-keeps-write", "swap+fork", "WritablePageHasOneOwner")
-                    .in(Fork.class, k -> new Fork(k) {
+            mteBug("fork", "fork-keeps-write", "swap+fork", "WritablePageHasOneOwner")
+                    .replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected long wrprotect(long pte) {
                             return pte;
                         }
                     }),
             // A write fault reuses a page that another process maps.
-            bug("fork", "cow-reuses-shared-page", "swap+fork", "WritablePageHasOneOwner")
-                    .in(Cow.class, k -> new Cow(k) {
+            mteBug("fork", "cow-reuses-shared-page", "swap+fork", "WritablePageHasOneOwner")
+                    .replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean reusable(int pfn) {
                             return true;
                         }
                     }),
             // A COW fault copies tags but not data.
-            visible("fork", "cow-forgets-data", "fork+pin", "ProgramReadsItsData")
-                    .in(Cow.class, k -> new Cow(k) {
+            mteBugInResults("fork", "cow-forgets-data", "fork+pin", "ProgramReadsItsData")
+                    .replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected void copyPage(int to, int from, boolean tagged) {
                             copyTags(to, from, tagged);
                         }
                     }),
             // mprotect makes a COW-shared page writable.
-            visible("vma", "mprotect-makes-shared-writable", "fork+mprotect", "WritablePageHasOneOwner")
-                    .in(Mprotect.class, k -> new Mprotect(k) {
+            mteBugInResults("vma", "mprotect-makes-shared-writable", "fork+mprotect", "WritablePageHasOneOwner")
+                    .replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override
                         protected boolean isExclusive(int pfn) {
                             return true;
                         }
                     }),
             // A COW fault leaks a reference on the original page.
-            bug("fork", "cow-map-forgets-put", "swap+fork", "RefcountMatchesReferences")
-                    .in(Cow.class, k -> new Cow(k) {
+            mteBug("fork", "cow-map-forgets-put", "swap+fork", "RefcountMatchesReferences")
+                    .replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected void replace(int mm, int va, long pte, int from, int to) {
                             super.replace(mm, va, pte, from, to);
@@ -112,16 +112,16 @@ final class CoreBugs {
                         }
                     }),
             // A COW fault overwrites a swap entry that reclaim has just installed.
-            bug("fork", "cow-map-forgets-pte-same", "swap+fork", "SwapCountMatchesEntries")
-                    .in(Cow.class, k -> new Cow(k) {
+            mteBug("fork", "cow-map-forgets-pte-same", "swap+fork", "SwapCountMatchesEntries")
+                    .replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean unchanged(long pte, int from) {
                             return true;
                         }
                     }),
             // A COW fault drops one reference too many and frees a mapped page.
-            bug("fork", "cow-map-puts-original-twice", "swap+fork", "MappedPageIsAllocated")
-                    .in(Cow.class, k -> new Cow(k) {
+            mteBug("fork", "cow-map-puts-original-twice", "swap+fork", "MappedPageIsAllocated")
+                    .replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected void replace(int mm, int va, long pte, int from, int to) {
                             super.replace(mm, va, pte, from, to);
@@ -129,20 +129,20 @@ final class CoreBugs {
                         }
                     }),
             // Zap clears a PTE without dropping the mapcount.
-            bug("vma", "zap-forgets-mapcount", "tiny-swap", "MapcountMatchesMappings")
-                    .in(Zap.class, k -> new Zap(k) {
+            mteBug("vma", "zap-forgets-mapcount", "tiny-swap", "MapcountMatchesMappings")
+                    .replacing(Zap.class, k -> new Zap(k) {
                         @Override
                         protected void removeRmap(int pfn) {}
                     }),
             // Zap clears a swap entry without freeing its slot.
-            bug("swap", "zap-forgets-swap-free", "tiny-sync", "SlotInUseIsReferenced")
-                    .in(Zap.class, k -> new Zap(k) {
+            mteBug("swap", "zap-forgets-swap-free", "tiny-sync", "SlotInUseIsReferenced")
+                    .replacing(Zap.class, k -> new Zap(k) {
                         @Override
                         protected void swapFree(int slot) {}
                     }),
             // swap_free frees a slot that still has a swap cache page.
-            bug("swap", "swap-free-forgets-cache", "tiny-sync", "CachedSlotIsInUse")
-                    .in(Release.class, k -> new Release(k) {
+            mteBug("swap", "swap-free-forgets-cache", "tiny-sync", "CachedSlotIsInUse")
+                    .replacing(Release.class, k -> new Release(k) {
                         @Override
                         public void swapFree(int slot) {
                             super.swapFree(slot);
@@ -152,8 +152,8 @@ final class CoreBugs {
                         }
                     }),
             // A slot is freed while a swap entry still refers to it.
-            bug("swap", "free-swap-ignores-users", "tiny-sync", "SwapEntrySlotIsInUse")
-                    .in(FreeSwap.class, k -> new FreeSwap(k) {
+            mteBug("swap", "free-swap-ignores-users", "tiny-sync", "SwapEntrySlotIsInUse")
+                    .replacing(FreeSwap.class, k -> new FreeSwap(k) {
                         @Override
                         protected boolean hasUsers(int slot) {
                             if (k.swap.count(slot) > 0) {
@@ -163,8 +163,8 @@ final class CoreBugs {
                         }
                     }),
             // Readahead adds a second swap cache page for one slot.
-            bug("swap", "readahead-ignores-cache", "tiny-sync", "SlotHasOnePage")
-                    .in(Readahead.class, k -> new Readahead(k) {
+            mteBug("swap", "readahead-ignores-cache", "tiny-sync", "SlotHasOnePage")
+                    .replacing(Readahead.class, k -> new Readahead(k) {
                         @Override
                         protected @Nullable Rejection unreadable(int slot) {
                             Rejection rejection = super.unreadable(slot);
@@ -173,28 +173,28 @@ final class CoreBugs {
                         }
                     }),
             // Reclaim frees a page that has an extra reference.
-            bug("swap", "drop-ignores-references", "tiny-sync", "StepGivesUpOnConflict")
-                    .in(Reclaim.class, k -> new Reclaim(k) {
+            mteBug("swap", "drop-ignores-references", "tiny-sync", "StepGivesUpOnConflict")
+                    .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected boolean hasExtraReference(int pfn, boolean busy) {
                             return false;
                         }
                     }),
             // Reclaim frees a dirty page without writing it to swap.
-            bug("swap", "drop-of-dirty-page", "tiny-swap", "NoLostData").in(Reclaim.class, k -> new Reclaim(k) {
+            mteBug("swap", "drop-of-dirty-page", "tiny-swap", "NoLostData").replacing(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected boolean needsWriteback(int pfn) {
                     return false;
                 }
             }),
             // Reclaim loses the dirty bit when it unmaps a page.
-            bug("swap", "unmap-loses-dirty", "tiny-swap", "DirtyPageIsWrittenBack")
-                    .in(Reclaim.class, k -> new Reclaim(k) {
+            mteBug("swap", "unmap-loses-dirty", "tiny-swap", "DirtyPageIsWrittenBack")
+                    .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected void keepDirty(long pte, int pfn) {}
                     }),
             // The end of writeback clears the dirty flag of a redirtied page.
-            bug("swap", "end-writeback-clears-dirty", "tiny-swap", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
+            mteBug("swap", "end-writeback-clears-dirty", "tiny-swap", AGREEMENT).replacing(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected void written(int pfn) {
                     super.written(pfn);

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.bug;
-import static dev.pagetwin.checker.model.bug.Row.visible;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBugInResults;
 
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.path.large.Pmd;
@@ -14,15 +14,15 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
  * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
  * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. A {@code visible} bug must show in the result of a step. See {@link Row}.
+ * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
  */
 final class HugeBugs {
     private HugeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // A PMD split loses the tags of the tail pages.
-            bug("large", "pmd-split-keeps-head-tags-only", "mprotect+thp", "ExposedTagsAreValid")
-                    .in(Pmd.class, k -> new Pmd(k) {
+            mteBug("large", "pmd-split-keeps-head-tags-only", "mprotect+thp", "ExposedTagsAreValid")
+                    .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected long pteAfterSplit(long pte, int distance) {
                             boolean isTailPage = distance > 0;
@@ -33,14 +33,14 @@ final class HugeBugs {
                         }
                     }),
             // A PMD split leaves two PTEs with one reference.
-            bug("large", "pmd-split-forgets-references", "mprotect+thp", "RefcountMatchesReferences")
-                    .in(Pmd.class, k -> new Pmd(k) {
+            mteBug("large", "pmd-split-forgets-references", "mprotect+thp", "RefcountMatchesReferences")
+                    .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void getMappings(int pfn, int more) {}
                     }),
             // A write fault reuses a THP that another process has in swap.
-            bug("large", "pmd-reuse-ignores-swap-entries", "swap+fork+thp", "OnlySharedPageIsCopied")
-                    .in(Pmd.class, k -> new Pmd(k) {
+            mteBug("large", "pmd-reuse-ignores-swap-entries", "swap+fork+thp", "OnlySharedPageIsCopied")
+                    .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected boolean hasSingleOwner(int pfn) {
                             // The swap cache holds a reference for each page. The swap counts are not checked.
@@ -49,8 +49,8 @@ final class HugeBugs {
                         }
                     }),
             // A THP fault initialises only the head page's tags.
-            bug("large", "pmd-fault-tags-head-only", "mprotect+thp", "ExposedTagsAreValid")
-                    .in(Pmd.class, k -> new Pmd(k) {
+            mteBug("large", "pmd-fault-tags-head-only", "mprotect+thp", "ExposedTagsAreValid")
+                    .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void syncTags(int mm, int va, long pte, int distance) {
                             boolean isHeadPage = distance == 0;
@@ -60,23 +60,23 @@ final class HugeBugs {
                         }
                     }),
             // mprotect(PROT_MTE) of a THP does not initialise its tags.
-            bug("large", "pmd-protect-forgets-tags", "mprotect+thp", "ExposedTagsAreValid")
-                    .from("synthetic, based on commit adfb6609c680")
-                    .in(Pmd.class, k -> new Pmd(k) {
+            mteBug("large", "pmd-protect-forgets-tags", "mprotect+thp", "ExposedTagsAreValid")
+                    .withOrigin("synthetic, based on commit adfb6609c680")
+                    .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         public void change(int mm, int va, long pte) {
                             k.mms.setPmd(mm, va, pte);
                         }
                     }),
             // A partial munmap of a THP does not split the PMD.
-            bug("large", "pmd-part-unmapped-unsplit", "zap+thp", "PmdMapsOneFolio")
-                    .in(Pmd.class, k -> new Pmd(k) {
+            mteBug("large", "pmd-part-unmapped-unsplit", "zap+thp", "PmdMapsOneFolio")
+                    .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         public void splitAcross(int mm, int first, int last) {}
                     }),
             // Zapping a PMD migration entry drops the mapcount twice.
-            bug("large", "pmd-zap-unmaps-migration-entry", "tiny-pmd-migrate", "MapcountMatchesMappings")
-                    .in(Pmd.class, k -> new Pmd(k) {
+            mteBug("large", "pmd-zap-unmaps-migration-entry", "tiny-pmd-migrate", "MapcountMatchesMappings")
+                    .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void zapMigration(int pfn) {
                             for (int i = 0; i < k.frames.pages(pfn); i++) {
@@ -85,14 +85,14 @@ final class HugeBugs {
                         }
                     }),
             // fork shares a THP without clearing PageAnonExclusive.
-            bug("large", "pmd-fork-keeps-exclusive", "fork+migration+thp", "ExclusivePageHasOneOwner")
-                    .in(Pmd.class, k -> new Pmd(k) {
+            mteBug("large", "pmd-fork-keeps-exclusive", "fork+migration+thp", "ExclusivePageHasOneOwner")
+                    .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void clearExclusive(int pfn, int pages) {}
                     }),
             // A PMD split creates writable migration entries for a shared THP.
-            bug("large", "pmd-split-writable-migration-entry", "fork+migration+thp", "WritablePageHasOneOwner")
-                    .in(Pmd.class, k -> new Pmd(k) {
+            mteBug("large", "pmd-split-writable-migration-entry", "fork+migration+thp", "WritablePageHasOneOwner")
+                    .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected long pteAfterSplit(long pte, int distance) {
                             return PteCodec.isMigration(pte)
@@ -104,7 +104,7 @@ final class HugeBugs {
                         }
                     }),
             // mremap does not clear the old PMD.
-            bug("large", "pmd-move-leaves-old", "mremap+thp", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
+            mteBug("large", "pmd-move-leaves-old", "mremap+thp", "PmdMapsOneFolio").replacing(Pmd.class, k -> new Pmd(k) {
                 @Override
                 protected void clearOld(int mm, int from) {
                     super.clearOld(mm, from);
@@ -112,8 +112,8 @@ final class HugeBugs {
                 }
             }),
             // mremap splits a PMD mapping that it could move whole.
-            bug("large", "pmd-move-splits-aligned", "mremap+thp", "PmdIsSplitOnlyIfNeeded")
-                    .in(Mremap.class, k -> new Mremap(k) {
+            mteBug("large", "pmd-move-splits-aligned", "mremap+thp", "PmdIsSplitOnlyIfNeeded")
+                    .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected void splitHuge(int mm, int va, int len, int size, int to) {
                             super.splitHuge(mm, va, len, size, to);
@@ -123,9 +123,9 @@ final class HugeBugs {
                         }
                     }),
             // mprotect loses the dirty bit of a THP written after MADV_FREE.
-            visible("large", "pmd-protect-loses-dirty", "mprotect+thp+madv-free", "EmptyEntryReadsZero")
-                    .from("fixed in Linux 6.12.111 by \"x86/mm: Fix user-space data loss with MADV_FREE and THP\"")
-                    .in(Pmd.class, k -> new Pmd(k) {
+            mteBugInResults("large", "pmd-protect-loses-dirty", "mprotect+thp+madv-free", "EmptyEntryReadsZero")
+                    .withOrigin("fixed in Linux 6.12.111 by \"x86/mm: Fix user-space data loss with MADV_FREE and THP\"")
+                    .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         public void change(int mm, int va, long pte) {
                             super.change(mm, va, PteCodec.clean(pte));

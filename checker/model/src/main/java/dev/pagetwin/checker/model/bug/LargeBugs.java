@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.bug;
-import static dev.pagetwin.checker.model.bug.Row.visible;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBugInResults;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
@@ -23,15 +23,15 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
  * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
  * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. A {@code visible} bug must show in the result of a step. See {@link Row}.
+ * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
  */
 final class LargeBugs {
     private LargeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // The tag save of a large folio stops at its first untagged page.
-            bug("large", "save-stops-at-untagged", "tiny-large-protect", "NoLostTags")
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("large", "save-stops-at-untagged", "tiny-large-protect", "NoLostTags")
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         public boolean prepareToSwapFolio(int head, int slot, int pages) {
                             int tagged = 0;
@@ -42,9 +42,9 @@ final class LargeBugs {
                         }
                     }),
             // An off-by-one rollback of a failed tag save erases other slots' tags.
-            bug("swap", "rollback-off-by-one", "tiny-large", "NoLostTags")
-                    .from("RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("swap", "rollback-off-by-one", "tiny-large", "NoLostTags")
+                    .withOrigin("RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         public void rollBack(int slot, int saved) {
                             // If nothing was saved, i starts below 0, and the loop runs on into earlier slots.
@@ -55,16 +55,16 @@ final class LargeBugs {
                         }
                     }),
             // A large folio's tags are restored from the wrong slots.
-            bug("large", "restore-key-not-rounded", "tiny-large-protect", "NoLostTags")
-                    .in(Mapping.class, k -> new Mapping(k) {
+            mteBug("large", "restore-key-not-rounded", "tiny-large-protect", "NoLostTags")
+                    .replacing(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected int firstSlot(int slot, int distance) {
                             return slot;
                         }
                     }),
             // A partial munmap frees a large folio that is still mapped.
-            bug("large", "zap-frees-large-folio-early", "tiny-large", "MappedPageIsAllocated")
-                    .in(Zap.class, k -> new Zap(k) {
+            mteBug("large", "zap-frees-large-folio-early", "tiny-large", "MappedPageIsAllocated")
+                    .replacing(Zap.class, k -> new Zap(k) {
                         @Override
                         public void zapPresent(long pte, int pfn) {
                             super.zapPresent(pte, pfn);
@@ -74,8 +74,8 @@ final class LargeBugs {
                         }
                     }),
             // A large folio leaves the swap cache while its second slot is in use.
-            bug("large", "free-swap-checks-first-slot", "tiny-large", "NoLostTags")
-                    .in(FreeSwap.class, k -> new FreeSwap(k) {
+            mteBug("large", "free-swap-checks-first-slot", "tiny-large", "NoLostTags")
+                    .replacing(FreeSwap.class, k -> new FreeSwap(k) {
                         @Override
                         protected boolean hasUsers(int slot) {
                             int head = k.frames.head(k.swap.cachedAt(slot));
@@ -83,9 +83,9 @@ final class LargeBugs {
                         }
                     }),
             // A folio split loses the tags of the tail pages.
-            bug("large", "split-forgets-tail-flag", "swap+split", "NoLostTags")
-                    .from("prevented by \"Preserve the PG_arch_2 flag in __split_huge_page_tail\"")
-                    .in(Split.class, k -> new Split(k) {
+            mteBug("large", "split-forgets-tail-flag", "swap+split", "NoLostTags")
+                    .withOrigin("prevented by \"Preserve the PG_arch_2 flag in __split_huge_page_tail\"")
+                    .replacing(Split.class, k -> new Split(k) {
                         @Override
                         protected void splitTail(int tail, int head) {
                             super.splitTail(tail, head);
@@ -93,9 +93,9 @@ final class LargeBugs {
                         }
                     }),
             // Splitting a partly tagged folio loses its tags.
-            bug("large", "split-gives-tails-the-first-flag", "mprotect+split", "NoLostTags")
-                    .from("reproduces on Linux 6.1, 6.12 and 7.2")
-                    .in(Split.class, k -> new Split(k) {
+            mteBug("large", "split-gives-tails-the-first-flag", "mprotect+split", "NoLostTags")
+                    .withOrigin("reproduces on Linux 6.1, 6.12 and 7.2")
+                    .replacing(Split.class, k -> new Split(k) {
                         @Override
                         protected void splitTail(int tail, int head) {
                             super.splitTail(tail, head);
@@ -107,9 +107,9 @@ final class LargeBugs {
                         }
                     }),
             // A folio split loses the tags of each new head page.
-            bug("large", "split-gives-heads-the-first-flag", "tiny-split-order", "NoLostTags")
-                    .from("reproduces on Linux 6.12 and 7.3")
-                    .in(Split.class, k -> new Split(k) {
+            mteBug("large", "split-gives-heads-the-first-flag", "tiny-split-order", "NoLostTags")
+                    .withOrigin("reproduces on Linux 6.12 and 7.3")
+                    .replacing(Split.class, k -> new Split(k) {
                         @Override
                         protected void splitTail(int tail, int head) {
                             super.splitTail(tail, head);
@@ -119,15 +119,15 @@ final class LargeBugs {
                         }
                     }),
             // A large folio is split despite an extra reference.
-            bug("large", "split-ignores-references", "swap+split", AGREEMENT).in(Split.class, k -> new Split(k) {
+            mteBug("large", "split-ignores-references", "swap+split", AGREEMENT).replacing(Split.class, k -> new Split(k) {
                 @Override
                 protected boolean hasExtraReference(int pfn, boolean busy) {
                     return false;
                 }
             }),
             // Large folio migration copies only the first page's tags.
-            bug("large", "migrate-copies-first-tags-only", "tiny-large-migrate", AGREEMENT)
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("large", "migrate-copies-first-tags-only", "tiny-large-migrate", AGREEMENT)
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(int to, int from) {
                             if (k.frames.head(from) == from) {
@@ -136,14 +136,14 @@ final class LargeBugs {
                         }
                     }),
             // khugepaged copies data but not tags.
-            visible("large", "collapse-forgets-tags", "zap+collapse", "ProgramReadsItsTags")
-                    .in(Collapse.class, k -> new Collapse(k) {
+            mteBugInResults("large", "collapse-forgets-tags", "zap+collapse", "ProgramReadsItsTags")
+                    .replacing(Collapse.class, k -> new Collapse(k) {
                         @Override
                         protected void copyTags(int to, int from) {}
                     }),
             // khugepaged sets PG_mte_tagged on a zero-filled page with uninitialised tags.
-            bug("large", "collapse-flags-a-hole", "swap+collapse", "FlagAfterTags")
-                    .in(Collapse.class, k -> new Collapse(k) {
+            mteBug("large", "collapse-flags-a-hole", "swap+collapse", "FlagAfterTags")
+                    .replacing(Collapse.class, k -> new Collapse(k) {
                         @Override
                         protected void clearPage(int to) {
                             super.clearPage(to);
@@ -151,38 +151,38 @@ final class LargeBugs {
                         }
                     }),
             // An aborted khugepaged collapse leaves pages locked.
-            bug("large", "collapse-abort-forgets-unlock", "swap+collapse", "FolioIsWellFormed")
-                    .in(Collapse.class, k -> new Collapse(k) {
+            mteBug("large", "collapse-abort-forgets-unlock", "swap+collapse", "FolioIsWellFormed")
+                    .replacing(Collapse.class, k -> new Collapse(k) {
                         @Override
                         protected void abandonSources(int mm, int first, int last) {}
                     }),
             // A write fault reuses a large folio that the child still maps.
-            bug("large", "large-reuse-ignores-other-processes", "contpte+fork", "ExclusivePageHasOneOwner")
-                    .in(LargeReuse.class, k -> new LargeReuse(k) {
+            mteBug("large", "large-reuse-ignores-other-processes", "contpte+fork", "ExclusivePageHasOneOwner")
+                    .replacing(LargeReuse.class, k -> new LargeReuse(k) {
                         @Override
                         protected boolean mappedByOthers(int mm, int pfn) {
                             return false;
                         }
                     }),
             // Large folio swap-in restores only the first page's tags.
-            bug("large", "large-swap-in-restores-first-page", "tiny-large-swap-in", "TagStateIsWellFormed")
-                    .in(LargeSwapIn.class, k -> new LargeSwapIn(k) {
+            mteBug("large", "large-swap-in-restores-first-page", "tiny-large-swap-in", "TagStateIsWellFormed")
+                    .replacing(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
                         protected void restore(int slot, int head) {
                             k.arch.swapRestore(slot, head);
                         }
                     }),
             // Swap-in maps a whole folio over a present PTE.
-            bug("large", "large-swap-in-forgets-pte-same", "tiny-large-swap-in", "MapcountMatchesMappings")
-                    .in(LargeSwapIn.class, k -> new LargeSwapIn(k) {
+            mteBug("large", "large-swap-in-forgets-pte-same", "tiny-large-swap-in", "MapcountMatchesMappings")
+                    .replacing(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
                         protected boolean ptesSame(int mm, int first, int slot, int pages) {
                             return true;
                         }
                     }),
             // A fault removes a mapped, unwritten folio from the swap cache.
-            bug("large", "large-swap-in-takes-folio-from-cache", "tiny-large-swap-in", AGREEMENT)
-                    .in(LargeSwapIn.class, k -> new LargeSwapIn(k) {
+            mteBug("large", "large-swap-in-takes-folio-from-cache", "tiny-large-swap-in", AGREEMENT)
+                    .replacing(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
                         protected boolean inUse(int pfn) {
                             return false;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.bug;
-import static dev.pagetwin.checker.model.bug.Row.visible;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBugInResults;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.path.fork.Cow;
@@ -19,15 +19,15 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
  * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
  * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. A {@code visible} bug must show in the result of a step. See {@link Row}.
+ * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
  */
 final class MigrateBugs {
     private MigrateBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // Migration takes a folio that reclaim has locked.
-            bug("migrate", "migrate-ignores-folio-lock", "swap+migration", "LocksExcludeOthers")
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("migrate", "migrate-ignores-folio-lock", "swap+migration", "LocksExcludeOthers")
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         public long isolate(int page) {
                             // A guard returns null if its condition holds.
@@ -39,15 +39,15 @@ final class MigrateBugs {
                         }
                     }),
             // Migration copies data but not tags.
-            visible("migrate", "migrate-forgets-tags", "swap+mprotect+migration", "ProgramReadsItsTags")
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBugInResults("migrate", "migrate-forgets-tags", "swap+mprotect+migration", "ProgramReadsItsTags")
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(int to, int from) {}
                     }),
             // Migration sets PG_mte_tagged before it copies the tags.
-            bug("migrate", "migrate-sets-flag-early", "zap+migration", "FlagAfterTags")
-                    .from("the ordering bug described in commit e059853d14ca")
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("migrate", "migrate-sets-flag-early", "zap+migration", "FlagAfterTags")
+                    .withOrigin("the ordering bug described in commit e059853d14ca")
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(int to, int from) {
                             if (k.frames.tagged(from)) {
@@ -57,32 +57,32 @@ final class MigrateBugs {
                         }
                     }),
             // Migration ignores a concurrent mprotect(PROT_MTE).
-            bug("migrate", "remap-ignores-prot-mte", "swap+mprotect+migration", AGREEMENT)
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("migrate", "remap-ignores-prot-mte", "swap+mprotect+migration", AGREEMENT)
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean isRemappedAsTagged(int pfn, byte vma) {
                             return k.frames.tagged(pfn);
                         }
                     }),
             // Migration remaps a COW-shared page writable.
-            bug("migrate", "remap-forgets-write-protect", "swap+fork+migration", "WritablePageHasOneOwner")
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("migrate", "remap-forgets-write-protect", "swap+fork+migration", "WritablePageHasOneOwner")
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected Prot maxProt(long entry) {
                             return Prot.RW;
                         }
                     }),
             // fork copies a writable migration entry unchanged.
-            bug("migrate", "fork-keeps-migration-write", "swap+fork+migration", "WritablePageHasOneOwner")
-                    .in(Fork.class, k -> new Fork(k) {
+            mteBug("migrate", "fork-keeps-migration-write", "swap+fork+migration", "WritablePageHasOneOwner")
+                    .replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected void copyMigration(int mm, int child, int va, long pte) {
                             k.mms.setPte(child, va, pte);
                         }
                     }),
             // A write fault reuses a page that another process's migration entry points to.
-            bug("migrate", "reuse-ignores-isolation", "swap+fork+migration", "OnlySharedPageIsCopied")
-                    .in(Cow.class, k -> new Cow(k) {
+            mteBug("migrate", "reuse-ignores-isolation", "swap+fork+migration", "OnlySharedPageIsCopied")
+                    .replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean reusable(int pfn) {
                             boolean isolated = k.frames.locked(pfn) && k.frames.refcount(pfn) == 2;
@@ -90,55 +90,55 @@ final class MigrateBugs {
                         }
                     }),
             // An aborted migration leaks its destination page.
-            bug("migrate", "undo-leaks-destination", "swap+mprotect+migration", "DestinationHasOneSource")
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("migrate", "undo-leaks-destination", "swap+mprotect+migration", "DestinationHasOneSource")
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void putDestination(int to) {}
                     }),
             // Migration frees a page that a migration entry still points to.
-            bug("migrate", "finish-forgets-migration-entries", "swap+mprotect+migration", "MigrationEntryPageIsLocked")
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("migrate", "finish-forgets-migration-entries", "swap+mprotect+migration", "MigrationEntryPageIsLocked")
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean hasMigrationEntries(int pfn) {
                             return false;
                         }
                     }),
             // Migration leaves the old page in the swap cache.
-            bug("migrate", "move-forgets-slot", "swap+mprotect+migration", AGREEMENT)
-                    .from("synthetic, based on \"migrate high-order folios in swap cache correctly\"")
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("migrate", "move-forgets-slot", "swap+mprotect+migration", AGREEMENT)
+                    .withOrigin("synthetic, based on \"migrate high-order folios in swap cache correctly\"")
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void moveSlot(int to, int from, int slot) {}
                     }),
             // Migration replaces a swap cache page that a fault holds.
-            bug("migrate", "move-ignores-references", "swap+mprotect+migration", AGREEMENT)
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("migrate", "move-ignores-references", "swap+mprotect+migration", AGREEMENT)
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean hasExtraReference(int pfn, boolean busy) {
                             return busy;
                         }
                     }),
             // Migration loses the folio's dirty flag.
-            bug("migrate", "move-loses-dirty", "swap+mprotect+migration", AGREEMENT)
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("migrate", "move-loses-dirty", "swap+mprotect+migration", AGREEMENT)
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void moveDirty(int to, int from) {}
                     }),
             // Unmapping for migration loses the dirty bit.
-            bug("migrate", "migrate-unmap-loses-dirty", "swap+mprotect+migration", AGREEMENT)
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("migrate", "migrate-unmap-loses-dirty", "swap+mprotect+migration", AGREEMENT)
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void keepDirty(long pte, int pfn) {}
                     }),
             // Unmapping for migration leaks the mapping's reference.
-            bug("migrate", "migrate-unmap-forgets-put", "swap+mprotect+migration", "RefcountMatchesReferences")
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("migrate", "migrate-unmap-forgets-put", "swap+mprotect+migration", "RefcountMatchesReferences")
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void putMapping(int pfn) {}
                     }),
             // Zapping a migration entry frees the page under migration.
-            bug("migrate", "zap-puts-migrating-page", "zap+migration", AGREEMENT)
-                    .in(Zap.class, k -> new Zap(k) {
+            mteBug("migrate", "zap-puts-migrating-page", "zap+migration", AGREEMENT)
+                    .replacing(Zap.class, k -> new Zap(k) {
                         @Override
                         protected void zapMigration(int pfn) {
                             k.release.put(pfn);

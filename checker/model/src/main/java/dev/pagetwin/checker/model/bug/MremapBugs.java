@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.Ids;
@@ -14,30 +14,30 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
  * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
  * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. See {@link Row}.
+ * part of the kernel {@code k}. See {@link BugBuilder}.
  */
 final class MremapBugs {
     private MremapBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // mremap leaves swap entries behind.
-            bug("vma", "mremap-skips-swap-entries", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+            mteBug("vma", "mremap-skips-swap-entries", "tiny-mremap", AGREEMENT).replacing(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected int nextToMove(int mm, int from, int last) {
                     return k.mms.firstWithPage(mm, from, last);
                 }
             }),
             // mremap does not clear the old PTE.
-            bug("vma", "mremap-keeps-old-pte", "tiny-mremap", "MapcountMatchesMappings")
-                    .in(Mremap.class, k -> new Mremap(k) {
+            mteBug("vma", "mremap-keeps-old-pte", "tiny-mremap", "MapcountMatchesMappings")
+                    .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected void moveOnePte(int mm, int from, int to) {
                             k.mms.setPte(mm, to, k.mms.pte(mm, from));
                         }
                     }),
             // mremap does not unmap its destination.
-            bug("vma", "mremap-overwrites-destination", "tiny-mremap", AGREEMENT)
-                    .in(Mremap.class, k -> new Mremap(k) {
+            mteBug("vma", "mremap-overwrites-destination", "tiny-mremap", AGREEMENT)
+                    .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected int firstPopulatedToClear(int mm) {
                             int first = super.firstPopulatedToClear(mm);
@@ -47,7 +47,7 @@ final class MremapBugs {
                         }
                     }),
             // A shrinking mremap leaves PTEs outside any VMA.
-            bug("vma", "mremap-forgets-tail", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+            mteBug("vma", "mremap-forgets-tail", "tiny-mremap", AGREEMENT).replacing(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected int firstPopulatedToClear(int mm) {
                     int first = super.firstPopulatedToClear(mm);
@@ -57,15 +57,15 @@ final class MremapBugs {
                 }
             }),
             // A failed mremap leaves both VMAs mapped.
-            bug("vma", "mremap-failure-keeps-both-vmas", "tiny-mremap", "AddressSpaceIsWellFormed")
-                    .in(Mremap.class, k -> new Mremap(k) {
+            mteBug("vma", "mremap-failure-keeps-both-vmas", "tiny-mremap", "AddressSpaceIsWellFormed")
+                    .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected void rollBack(int mm) {
                             k.calls.end(mm);
                         }
                     }),
             // mremap loses the PTE's dirty bit.
-            bug("vma", "mremap-loses-dirty", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+            mteBug("vma", "mremap-loses-dirty", "tiny-mremap", AGREEMENT).replacing(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected void moveOnePte(int mm, int from, int to) {
                     super.moveOnePte(mm, from, to);
@@ -80,8 +80,8 @@ final class MremapBugs {
                 }
             }),
             // mremap loses the PTE's tagged memory type.
-            bug("vma", "mremap-loses-tagged-attribute", "tiny-mremap", "PteFollowsVma")
-                    .in(Mremap.class, k -> new Mremap(k) {
+            mteBug("vma", "mremap-loses-tagged-attribute", "tiny-mremap", "PteFollowsVma")
+                    .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected void moveOnePte(int mm, int from, int to) {
                             super.moveOnePte(mm, from, to);

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.storage;
+import static dev.pagetwin.checker.model.bug.BugBuilder.tagStorageBug;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
@@ -16,22 +16,22 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
  * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
  * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
- * {@link Row}.
+ * {@link BugBuilder}.
  */
 final class ParkedTagsBugs {
     private ParkedTagsBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // Migration copies tags to a page whose tag storage holds data.
-            storage("tagstorage-copy-writes-tags", "tiny-storage-migrate", "TagsAreWrittenInStorage")
-                    .from("discussion of " + Subjects.TAG_STORAGE)
-                    .in(TagStorage.class, WritesThrough::new),
+            tagStorageBug("tagstorage-copy-writes-tags", "tiny-storage-migrate", "TagsAreWrittenInStorage")
+                    .withOrigin("discussion of " + Subjects.TAG_STORAGE)
+                    .replacing(TagStorage.class, WritesThrough::new),
             // mprotect races with migration, and the copy drops the tags.
-            storage("tagstorage-mprotect-race-loses-tags", "tiny-storage-copy-race", "NoLostTags")
+            tagStorageBug("tagstorage-mprotect-race-loses-tags", "tiny-storage-copy-race", "NoLostTags")
                     // Compare only what a design must promise, so that the run goes on to the lost tags.
-                    .byRefinement()
-                    .from("discussion of " + Subjects.TAG_STORAGE)
-                    .in(Migrate.class, k -> new Migrate(k) {
+                    .detectedByRefinement()
+                    .withOrigin("discussion of " + Subjects.TAG_STORAGE)
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(@PfnNo int to, @PfnNo int from) {
                             if (k.storage.hasStorage(to)) {
@@ -40,9 +40,9 @@ final class ParkedTagsBugs {
                         }
                     }),
             // mprotect races with migration, and tags go to unreserved storage.
-            storage("tagstorage-mprotect-race-writes-tags", "tiny-storage-copy-race", "TagsAreWrittenInStorage")
-                    .from("discussion of " + Subjects.TAG_STORAGE)
-                    .in(Migrate.class, k -> new Migrate(k) {
+            tagStorageBug("tagstorage-mprotect-race-writes-tags", "tiny-storage-copy-race", "TagsAreWrittenInStorage")
+                    .withOrigin("discussion of " + Subjects.TAG_STORAGE)
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(@PfnNo int to, @PfnNo int from) {
                             if (k.frames.tagged(from)) {
@@ -54,20 +54,20 @@ final class ParkedTagsBugs {
                         }
                     }),
             // Swap-in restores tags to a page without tag storage.
-            storage("tagstorage-restore-writes-tags", "tiny-storage-swap", "TagsAreWrittenInStorage")
-                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
-                    .in(TagStorage.class, WritesThrough::new),
+            tagStorageBug("tagstorage-restore-writes-tags", "tiny-storage-swap", "TagsAreWrittenInStorage")
+                    .withOrigin("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .replacing(TagStorage.class, WritesThrough::new),
             // A page is marked as having tag storage before its saved tags are restored.
-            storage("tagstorage-flag-before-tags", "tiny-storage-swap", "NoLeakedTagStorage")
-                    .from("review of RFC v2 of " + Subjects.TAG_STORAGE)
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-flag-before-tags", "tiny-storage-swap", "NoLeakedTagStorage")
+                    .withOrigin("review of RFC v2 of " + Subjects.TAG_STORAGE)
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void restoreSavedTags(@PfnNo int pfn) {}
                     }),
             // Saved tags are restored before the page is marked as having tag storage.
-            storage("tagstorage-tags-before-flag", "tiny-storage-swap", "TagsAreWrittenInStorage")
-                    .from("review of RFC v3 of " + Subjects.TAG_STORAGE)
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-tags-before-flag", "tiny-storage-swap", "TagsAreWrittenInStorage")
+                    .withOrigin("review of RFC v3 of " + Subjects.TAG_STORAGE)
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void setReserved(@PfnNo int head, int pages) {
                             for (int i = head; i < head + pages; i++) {
@@ -77,16 +77,16 @@ final class ParkedTagsBugs {
                         }
                     }),
             // Tags are silently lost when saving them by PFN fails.
-            storage("tagstorage-park-forgets", "tiny-storage-swap", "NoLostTags")
-                    .from("derived from RFC v2 and v3 of " + Subjects.TAG_STORAGE)
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-park-forgets", "tiny-storage-swap", "NoLostTags")
+                    .withOrigin("derived from RFC v2 and v3 of " + Subjects.TAG_STORAGE)
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public void saveTags(@PfnNo int pfn, byte[] packed) {}
                     }),
             // Saving tags by PFN can sleep under the page table lock.
-            storage("tagstorage-park-sleeps", "tiny-storage-swap", "NoSleepUnderSpinlock")
-                    .from("review of RFC v3 of " + Subjects.TAG_STORAGE)
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-park-sleeps", "tiny-storage-swap", "NoSleepUnderSpinlock")
+                    .withOrigin("review of RFC v3 of " + Subjects.TAG_STORAGE)
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public void saveTags(@PfnNo int pfn, byte[] packed) {
                             mightSleep();
@@ -94,8 +94,8 @@ final class ParkedTagsBugs {
                         }
                     }),
             // Tags saved by PFN outlive their page.
-            storage("tagstorage-free-keeps-parked", "tiny-storage-swap", "NoLeakedTagStorage")
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-free-keeps-parked", "tiny-storage-swap", "NoLeakedTagStorage")
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void freeSavedTags(@PfnNo int pfn) {}
                     }));

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.bug;
-import static dev.pagetwin.checker.model.bug.Row.storage;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.tagStorageBug;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
@@ -20,16 +20,16 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. The last three strings are the bug's id, the preset
  * (machine and operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any
  * difference from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}.
- * See {@link Row}.
+ * See {@link BugBuilder}.
  */
 final class ProgressBugs {
     private ProgressBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // Migration and a swap fault wait for each other.
-            bug("migrate", "migration-waits-for-swap-fault", "migration+adi", "CallsFinish")
-                    .byProgress()
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("migrate", "migration-waits-for-swap-fault", "migration+adi", "CallsFinish")
+                    .detectedByProgressCheck()
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         public long finish(int page) {
                             for (int mm = 0; mm < k.geometry.mms(); mm++) {
@@ -43,9 +43,9 @@ final class ProgressBugs {
                         }
                     }),
             // A reservation of tag storage does not count its attempts.
-            storage("tagstorage-retries-uncounted", "tiny-storage-pinned", "CallsFinish")
-                    .byProgress()
-                    .in(Storage.class, k -> new Storage(k) {
+            tagStorageBug("tagstorage-retries-uncounted", "tiny-storage-pinned", "CallsFinish")
+                    .detectedByProgressCheck()
+                    .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         public long fail(int mm, int why) {
                             if (k.calls.is(mm, CallKind.RESERVING)
@@ -57,9 +57,9 @@ final class ProgressBugs {
                         }
                     }),
             // munmap leaks the slot of a swapped-out page.
-            bug("swap", "zap-leaks-uncached-slot", "mprotect+swapoff", "TeardownFreesAll")
-                    .byProgress()
-                    .in(Zap.class, k -> new Zap(k) {
+            mteBug("swap", "zap-leaks-uncached-slot", "mprotect+swapoff", "TeardownFreesAll")
+                    .detectedByProgressCheck()
+                    .replacing(Zap.class, k -> new Zap(k) {
                         @Override
                         public void freeSwapAndCache(int slot) {
                             if (k.swap.cachedAt(slot) != Ids.NO_PFN) {

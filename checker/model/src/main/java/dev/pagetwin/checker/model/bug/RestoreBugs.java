@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.bug;
-import static dev.pagetwin.checker.model.bug.Row.visible;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBugInResults;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.mm.PteCodec;
@@ -15,23 +15,23 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
  * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
  * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. A {@code visible} bug must show in the result of a step. See {@link Row}.
+ * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
  */
 final class RestoreBugs {
     private RestoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // swapoff maps a page again with tag 0 instead of the saved tag.
-            bug("swap", "unuse-forgets-restore", "fork+swapoff", "ProgramReadsItsTags")
-                    .from("synthetic, from the review of " + Subjects.ADI_FIX)
-                    .in(Unuse.class, k -> new Unuse(k) {
+            mteBug("swap", "unuse-forgets-restore", "fork+swapoff", "ProgramReadsItsTags")
+                    .withOrigin("synthetic, from the review of " + Subjects.ADI_FIX)
+                    .replacing(Unuse.class, k -> new Unuse(k) {
                         @Override
                         protected void restore(long pte, int slot, int pfn) {}
                     }),
             // swapoff does not restore tags in a PROT_NONE VMA.
-            bug("swap", "unuse-restore-skips-prot-none", "mprotect+swapoff", "NoLostTags")
-                    .from("derived from unuse_pte; reproduces on Linux 6.1")
-                    .in(Unuse.class, k -> new Unuse(k) {
+            mteBug("swap", "unuse-restore-skips-prot-none", "mprotect+swapoff", "NoLostTags")
+                    .withOrigin("derived from unuse_pte; reproduces on Linux 6.1")
+                    .replacing(Unuse.class, k -> new Unuse(k) {
                         @Override
                         protected void restore(long pte, int slot, int pfn) {
                             if (PteCodec.exposesTags(pte)) {
@@ -40,16 +40,16 @@ final class RestoreBugs {
                         }
                     }),
             // A swap-in fault does not restore tags.
-            bug("swap", "swap-in-forgets-restore", "tiny-swap", "ProgramReadsItsTags")
-                    .from("synthetic, based on " + Subjects.RESTORE_FIX)
-                    .in(SwapIn.class, k -> new SwapIn(k) {
+            mteBug("swap", "swap-in-forgets-restore", "tiny-swap", "ProgramReadsItsTags")
+                    .withOrigin("synthetic, based on " + Subjects.RESTORE_FIX)
+                    .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected void restore(int slot, int pfn, boolean bypass) {}
                     }),
             // Swap-in frees the slot before it restores the tags.
-            bug("swap", "swap-free-before-restore", "tiny-sync", "ProgramReadsItsTags")
-                    .from("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
-                    .in(SwapIn.class, k -> new SwapIn(k) {
+            mteBug("swap", "swap-free-before-restore", "tiny-sync", "ProgramReadsItsTags")
+                    .withOrigin("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
+                    .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected void mapPage(int mm, int va, int slot, int pfn, boolean bypass, boolean writable) {
                             swapFree(slot);
@@ -62,12 +62,12 @@ final class RestoreBugs {
                         }
                     }),
             // A restore in set_pte_at races with freeing the slot.
-            bug("swap", "restore-deferred-to-set-pte", "tiny-swap-in-free", "ProgramReadsItsTags")
-                    .from("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
-                    .inHooks(RestoresInSetPte::new),
+            mteBug("swap", "restore-deferred-to-set-pte", "tiny-swap-in-free", "ProgramReadsItsTags")
+                    .withOrigin("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
+                    .replacingHooks(RestoresInSetPte::new),
             // Swap cache bypass does not restore tags.
-            bug("swap", "bypass-forgets-restore", "tiny-sync", "ProgramReadsItsTags")
-                    .in(SwapIn.class, k -> new SwapIn(k) {
+            mteBug("swap", "bypass-forgets-restore", "tiny-sync", "ProgramReadsItsTags")
+                    .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected void restore(int slot, int pfn, boolean bypass) {
                             if (!bypass) {
@@ -76,7 +76,7 @@ final class RestoreBugs {
                         }
                     }),
             // A restore erases saved tags that a clean swap cache page still needs.
-            bug("swap", "restore-erases-saved-tags", "tiny-sync", "NoLostTags").inHooks(() -> new MteSwapTags() {
+            mteBug("swap", "restore-erases-saved-tags", "tiny-sync", "NoLostTags").replacingHooks(() -> new MteSwapTags() {
                 @Override
                 protected void restore(int slot, int pfn, byte[] tags) {
                     super.restore(slot, pfn, tags);
@@ -84,9 +84,9 @@ final class RestoreBugs {
                 }
             }),
             // A restore sets PG_mte_tagged before it writes the tags.
-            bug("swap", "restore-sets-flag-early", "tiny-sync", "FlagAfterTags")
-                    .from("the ordering bug described in commit e059853d14ca")
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("swap", "restore-sets-flag-early", "tiny-sync", "FlagAfterTags")
+                    .withOrigin("the ordering bug described in commit e059853d14ca")
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected void restore(int slot, int pfn, byte[] tags) {
                             if (env().tryTagLock(pfn)) {
@@ -96,9 +96,9 @@ final class RestoreBugs {
                         }
                     }),
             // A failed restore leaves PG_mte_lock set without PG_mte_tagged.
-            bug("swap", "restore-leaves-tags-locked", "tiny-sync", "TagLockHasOneHolder")
-                    .from("derived from v3 to v7 of " + Subjects.COMPRESSION)
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("swap", "restore-leaves-tags-locked", "tiny-sync", "TagLockHasOneHolder")
+                    .withOrigin("derived from v3 to v7 of " + Subjects.COMPRESSION)
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected void restore(int slot, int pfn, byte[] tags) {
                             env().tryTagLock(pfn);
@@ -112,17 +112,17 @@ final class RestoreBugs {
                         }
                     }),
             // Swap-in races with swapoff and maps a page twice.
-            bug("swap", "swap-in-map-forgets-pte-same", "fork+swapoff", "SwapCountMatchesEntries")
-                    .in(SwapIn.class, k -> new SwapIn(k) {
+            mteBug("swap", "swap-in-map-forgets-pte-same", "fork+swapoff", "SwapCountMatchesEntries")
+                    .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         public boolean pteSame(int mm, int va, int slot) {
                             return true;
                         }
                     }),
             // Swap-out loses the tag 0xd in granule 2 and preserves all other tags.
-            visible("swap", "canary", "medium", "ProgramReadsItsTags")
-                    .from("synthetic: a rare failure that tests the path from search to report")
-                    .inHooks(Canary::new));
+            mteBugInResults("swap", "canary", "medium", "ProgramReadsItsTags")
+                    .withOrigin("synthetic: a rare failure that tests the path from search to report")
+                    .replacingHooks(Canary::new));
 
     /** Restores tags in {@code set_pte_at} when it replaces a swap entry. */
     private static final class RestoresInSetPte extends MteSwapTags {

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
@@ -16,16 +16,16 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
  * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
  * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. See {@link Row}.
+ * part of the kernel {@code k}. See {@link BugBuilder}.
  */
 final class SaveBugs {
     private SaveBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // A tag save that fails with ENOMEM reports success.
-            bug("swap", "failed-save-reports-success", "tiny-sync", AGREEMENT)
-                    .from("derived from v3 to v7 of " + Subjects.COMPRESSION)
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("swap", "failed-save-reports-success", "tiny-sync", AGREEMENT)
+                    .withOrigin("derived from v3 to v7 of " + Subjects.COMPRESSION)
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
                             // The result of this method becomes the result of the save.
@@ -33,16 +33,16 @@ final class SaveBugs {
                         }
                     }),
             // The tag save reports success but stores nothing.
-            bug("swap", "save-never-stores", "tiny-sync", "NoLostTags").inHooks(() -> new MteSwapTags() {
+            mteBug("swap", "save-never-stores", "tiny-sync", "NoLostTags").replacingHooks(() -> new MteSwapTags() {
                 @Override
                 protected boolean store(int slot, byte[] tags) {
                     return true;
                 }
             }),
             // The rollback of a failed tag save erases another page's saved tags.
-            bug("swap", "failed-save-erases-neighbour", "tiny-pair", "NoLostTags")
-                    .from("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("swap", "failed-save-erases-neighbour", "tiny-pair", "NoLostTags")
+                    .withOrigin("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
                             erase(slot - 1);
@@ -50,9 +50,9 @@ final class SaveBugs {
                         }
                     }),
             // A failed tag save leaves saved tags on a free slot.
-            bug("swap", "failed-save-leaks-tags", "tiny-pair", "NoLeakedTagStorage")
-                    .from("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("swap", "failed-save-leaks-tags", "tiny-pair", "NoLeakedTagStorage")
+                    .withOrigin("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
                             int nextSlot = (slot + 1) % env().geometry().slots();
@@ -61,18 +61,18 @@ final class SaveBugs {
                         }
                     }),
             // A second save to a slot keeps the old tags.
-            bug("swap", "save-keeps-old-tags", "tiny-sync", "NoLostTags")
-                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("swap", "save-keeps-old-tags", "tiny-sync", "NoLostTags")
+                    .withOrigin("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean store(int slot, byte[] tags) {
                             return savedTags(slot) != null || super.store(slot, tags);
                         }
                     }),
             // Replacing a slot's saved tags is treated as an error.
-            bug("swap", "save-fails-on-old-tags", "tiny-sync", AGREEMENT)
-                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("swap", "save-fails-on-old-tags", "tiny-sync", AGREEMENT)
+                    .withOrigin("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean store(int slot, byte[] tags) {
                             boolean hadTags = savedTags(slot) != null;
@@ -80,15 +80,15 @@ final class SaveBugs {
                         }
                     }),
             // Swap-out of a zero-filled page does not save its tags.
-            bug("swap", "save-skips-zeroes", "tiny-sync", "NoLostTags").in(Reclaim.class, k -> new Reclaim(k) {
+            mteBug("swap", "save-skips-zeroes", "tiny-sync", "NoLostTags").replacing(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected boolean prepareToSwap(int pfn, int slot) {
                     return k.frames.data(pfn) == 0 || super.prepareToSwap(pfn, slot);
                 }
             }),
             // A failed zswap store leaves the slot's old content.
-            bug("swap", "failed-store-keeps-older-content", "tiny-sync", "NoLostData")
-                    .in(Reclaim.class, k -> new Reclaim(k) {
+            mteBug("swap", "failed-store-keeps-older-content", "tiny-sync", "NoLostData")
+                    .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected void store(int slot, int data) {
                             if (k.swap.data(slot) == 0) {
@@ -97,22 +97,22 @@ final class SaveBugs {
                         }
                     }),
             // Flushing the swap slot cache leaks saved tags.
-            bug("swap", "flush-slot-forgets-invalidate", "tiny-swap", "NoLeakedTagStorage")
-                    .in(FlushSlot.class, k -> new FlushSlot(k) {
+            mteBug("swap", "flush-slot-forgets-invalidate", "tiny-swap", "NoLeakedTagStorage")
+                    .replacing(FlushSlot.class, k -> new FlushSlot(k) {
                         @Override
                         protected void free(int slot) {
                             k.swap.setFree(slot);
                         }
                     }),
             // swap_range_free leaks saved tags.
-            bug("swap", "swap-range-free-forgets-invalidate", "tiny-sync", "NoLeakedTagStorage")
-                    .in(Release.class, k -> new Release(k) {
+            mteBug("swap", "swap-range-free-forgets-invalidate", "tiny-sync", "NoLeakedTagStorage")
+                    .replacing(Release.class, k -> new Release(k) {
                         @Override
                         protected void invalidate(int slot) {}
                     }),
             // swapoff drains the swap slot cache but leaks saved tags.
-            bug("swap", "swapoff-forgets-invalidate", "small-mix", "NoLeakedTagStorage")
-                    .in(Swapoff.class, k -> new Swapoff(k) {
+            mteBug("swap", "swapoff-forgets-invalidate", "small-mix", "NoLeakedTagStorage")
+                    .replacing(Swapoff.class, k -> new Swapoff(k) {
                         @Override
                         protected void drain() {
                             for (int slot = 0; slot < k.geometry.slots(); slot++) {

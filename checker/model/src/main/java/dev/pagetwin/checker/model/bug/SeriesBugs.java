@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.adi;
-import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.adiBug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.model.design.AdiDesign;
@@ -15,15 +15,15 @@ import java.util.List;
  *
  * <p>Each entry is a deliberate bug that the checker must find. The last three strings are the bug's id, the preset
  * (machine and operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any
- * difference from the specification. The faulty code follows. See {@link Row}.
+ * difference from the specification. The faulty code follows. See {@link BugBuilder}.
  */
 final class SeriesBugs {
     private SeriesBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // The ADI save hook reports success and stores no tags.
-            adi("adi-save-does-nothing", "tiny-adi", AGREEMENT)
-                    .in(new AdiDesign(
+            adiBug("adi-save-does-nothing", "tiny-adi", AGREEMENT)
+                    .inDesign(new AdiDesign(
                             "adi-repaired",
                             () -> new AdiRepaired() {
                                 @Override
@@ -34,8 +34,8 @@ final class SeriesBugs {
                             Paths.REFERENCE)),
             // The repaired ADI without its hook for zap leaks saved tags.
             // The posted design has several leaks, and a random test would find another one first.
-            adi("zap-forgets-saved-tags", "tiny-adi", "NoLeakedTagStorage")
-                    .in(new AdiDesign(
+            adiBug("zap-forgets-saved-tags", "tiny-adi", "NoLeakedTagStorage")
+                    .inDesign(new AdiDesign(
                             "adi-repaired",
                             () -> new AdiRepaired() {
                                 @Override
@@ -43,31 +43,31 @@ final class SeriesBugs {
                             },
                             Paths.REFERENCE)),
             // Zapping a swap entry leaks its saved tags.
-            adi("adi-zap-leaks-tags", "tiny-adi", "NoLeakedTagStorage")
-                    .from("review of " + Subjects.ADI_FIX)
-                    .in(AdiDesign.POSTED),
+            adiBug("adi-zap-leaks-tags", "tiny-adi", "NoLeakedTagStorage")
+                    .withOrigin("review of " + Subjects.ADI_FIX)
+                    .inDesign(AdiDesign.POSTED),
             // A failed unmap of a pinned page leaks its saved tags.
-            adi("adi-failed-unmap-leaks-tags", "tiny-adi-pin", "NoLeakedTagStorage")
-                    .from("review of " + Subjects.ADI_FIX)
-                    .in(AdiDesign.POSTED),
+            adiBug("adi-failed-unmap-leaks-tags", "tiny-adi-pin", "NoLeakedTagStorage")
+                    .withOrigin("review of " + Subjects.ADI_FIX)
+                    .inDesign(AdiDesign.POSTED),
             // Each migration leaks saved tags.
-            adi("adi-migration-leaks-tags", "migration+adi", "NoLeakedTagStorage")
-                    .from("review of " + Subjects.ADI_FIX)
-                    .in(AdiDesign.POSTED),
+            adiBug("adi-migration-leaks-tags", "migration+adi", "NoLeakedTagStorage")
+                    .withOrigin("review of " + Subjects.ADI_FIX)
+                    .inDesign(AdiDesign.POSTED),
             // Migration of a PTE-mapped THP leaks saved tags for each page.
-            adi("adi-split-leaks-tags", "tiny-pmd-migrate", "NoLeakedTagStorage")
-                    .from("review of " + Subjects.ADI_FIX)
-                    .in(AdiDesign.POSTED),
+            adiBug("adi-split-leaks-tags", "tiny-pmd-migrate", "NoLeakedTagStorage")
+                    .withOrigin("review of " + Subjects.ADI_FIX)
+                    .inDesign(AdiDesign.POSTED),
             // A second restore overwrites newer tags.
-            bug("swap", "mte-2020-restores-over-newer-tags", "tiny-swap", "ProgramReadsItsTags")
-                    .from("review of " + Subjects.MTE_SWAP)
-                    .in(Mte2020Design.FLAG_LAST),
+            mteBug("swap", "mte-2020-restores-over-newer-tags", "tiny-swap", "ProgramReadsItsTags")
+                    .withOrigin("review of " + Subjects.MTE_SWAP)
+                    .inDesign(Mte2020Design.FLAG_LAST),
             // swap_free erases the saved tags before set_pte_at restores them.
-            bug("swap", "mte-implicit-slot-freed-first", "tiny-sync", "ProgramReadsItsTags")
-                    .from("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
-                    .in(Mte2020Design.IMPLICIT),
+            mteBug("swap", "mte-implicit-slot-freed-first", "tiny-sync", "ProgramReadsItsTags")
+                    .withOrigin("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
+                    .inDesign(Mte2020Design.IMPLICIT),
             // Tags restored at readahead are lost when the clean page is reclaimed.
-            bug("swap", "mte-cached-forgets-drop", "tiny-swap", "NoLostTags")
-                    .from("review of " + Subjects.MTE_SWAP)
-                    .in(Mte2020Design.CACHED_ONLY));
+            mteBug("swap", "mte-cached-forgets-drop", "tiny-swap", "NoLostTags")
+                    .withOrigin("review of " + Subjects.MTE_SWAP)
+                    .inDesign(Mte2020Design.CACHED_ONLY));
 }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.bug;
-import static dev.pagetwin.checker.model.bug.Row.storage;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.tagStorageBug;
 
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.arch.TagStorageEnv;
@@ -20,22 +20,22 @@ import java.util.stream.LongStream;
  *
  * <p>Each entry is a deliberate bug that the checker must find. The last three strings are the bug's id, the preset
  * (machine and operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any
- * difference from the specification. The faulty code follows. See {@link Row}.
+ * difference from the specification. The faulty code follows. See {@link BugBuilder}.
  */
 final class ServiceBugs {
     private ServiceBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // A save never frees the buffer that it read the tags into.
-            bug("swap", "save-leaks-its-buffer", "swap+madv-free", "NoLeakedTagStorage")
-                    .inHooks(() -> new BufferedSave() {
+            mteBug("swap", "save-leaks-its-buffer", "swap+madv-free", "NoLeakedTagStorage")
+                    .replacingHooks(() -> new BufferedSave() {
                         @Override
                         protected boolean storeAndFree(int slot, byte[] buffer) {
                             return store(slot, buffer);
                         }
                     }),
             // A save copies the tags from a buffer that it has freed.
-            bug("swap", "save-reads-freed-buffer", "tiny-sync", "NoLostTags").inHooks(() -> new BufferedSave() {
+            mteBug("swap", "save-reads-freed-buffer", "tiny-sync", "NoLostTags").replacingHooks(() -> new BufferedSave() {
                 @Override
                 protected boolean storeAndFree(int slot, byte[] buffer) {
                     env().freeTagStorage(buffer);
@@ -43,27 +43,27 @@ final class ServiceBugs {
                 }
             }),
             // Tag storage hooks never release a block.
-            storage("tagstorage-hooks-keep-block", "tag-storage+zap", "NoLeakedTagStorage")
-                    .in(hooked(() -> new CountedBlocks() {
+            tagStorageBug("tagstorage-hooks-keep-block", "tag-storage+zap", "NoLeakedTagStorage")
+                    .inDesign(hooked(() -> new CountedBlocks() {
                         @Override
                         protected void release(int block) {}
                     })),
             // Tag storage hooks release a block with dirty tag lines.
-            storage("tagstorage-hooks-release-dirty-block", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
-                    .in(hooked(() -> new CountedBlocks() {
+            tagStorageBug("tagstorage-hooks-release-dirty-block", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
+                    .inDesign(hooked(() -> new CountedBlocks() {
                         @Override
                         protected void cleanTags(int pfn) {}
                     })),
             // Tag storage hooks take a block with dirty data lines.
-            storage("tagstorage-hooks-take-dirty-block", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
-                    .in(hooked(() -> new CountedBlocks() {
+            tagStorageBug("tagstorage-hooks-take-dirty-block", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
+                    .inDesign(hooked(() -> new CountedBlocks() {
                         @Override
                         protected void cleanData(int block) {}
                     })),
             // Tag storage hooks keep an unused block under memory pressure.
-            storage("tagstorage-hooks-ignore-reclaim", "tag-storage+zap", "TeardownFreesAll")
-                    .byProgress()
-                    .in(hooked(() -> new CountedBlocks() {
+            tagStorageBug("tagstorage-hooks-ignore-reclaim", "tag-storage+zap", "TeardownFreesAll")
+                    .detectedByProgressCheck()
+                    .inDesign(hooked(() -> new CountedBlocks() {
                         @Override
                         protected void release(int block) {}
 
@@ -73,7 +73,7 @@ final class ServiceBugs {
 
     /** The reference implementation, with its tag storage managed by the given hooks. */
     private static Design hooked(Supplier<CountedBlocks> designs) {
-        return Row.hooks(designs::get).with(TagStorage.class, k -> {
+        return BugBuilder.referenceWithHooks(designs::get).with(TagStorage.class, k -> {
             CountedBlocks design = (CountedBlocks) k.arch;
             HookedTagStorage storage =
                     new HookedTagStorage(k.geometry, k.tuning.claim(), k.frames, design, design.getClass());

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
@@ -22,28 +22,28 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
  * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
  * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. See {@link Row}.
+ * part of the kernel {@code k}. See {@link BugBuilder}.
  */
 final class ShmemBugs {
     private ShmemBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // shmem swap-in does not restore tags.
-            bug("shmem", "shmem-forgets-restore", "swap+fork+shmem", "NoLostTags")
-                    .from("prevented by commit 8a84802e2a2b")
-                    .in(Shmem.class, k -> new Shmem(k) {
+            mteBug("shmem", "shmem-forgets-restore", "swap+fork+shmem", "NoLostTags")
+                    .withOrigin("prevented by commit 8a84802e2a2b")
+                    .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected void restore(int off, int slot, int pfn) {}
                     }),
             // Zap drops the dirty bit of a shmem page.
-            bug("shmem", "zap-loses-shmem-dirty", "swap+shmem", AGREEMENT).in(Zap.class, k -> new Zap(k) {
+            mteBug("shmem", "zap-loses-shmem-dirty", "swap+shmem", AGREEMENT).replacing(Zap.class, k -> new Zap(k) {
                 @Override
                 protected void keepDirty(long pte, int pfn) {}
             }),
             // shmem swap-in frees the slot before it restores the tags.
-            bug("shmem", "shmem-restores-after-free", "swap+fork+shmem", "NoLostTags")
-                    .from("synthetic, based on " + Subjects.RESTORE_FIX)
-                    .in(Shmem.class, k -> new Shmem(k) {
+            mteBug("shmem", "shmem-restores-after-free", "swap+fork+shmem", "NoLostTags")
+                    .withOrigin("synthetic, based on " + Subjects.RESTORE_FIX)
+                    .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected void moveToPageCache(int off, int slot, int pfn) {
                             addToPageCache(off, pfn);
@@ -53,8 +53,8 @@ final class ShmemBugs {
                         }
                     }),
             // swapoff does not restore the tags of shmem pages.
-            bug("shmem", "shmem-unuse-forgets-restore", "swapoff+shmem", "NoLostTags")
-                    .in(Shmem.class, k -> new Shmem(k) {
+            mteBug("shmem", "shmem-unuse-forgets-restore", "swapoff+shmem", "NoLostTags")
+                    .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected void unuseEntry(int off, int slot, int pfn) {
                             addToPageCache(off, pfn);
@@ -63,42 +63,42 @@ final class ShmemBugs {
                         }
                     }),
             // shmem swap-in refills a punched hole with the old page.
-            bug("shmem", "shmem-swap-in-ignores-punch", "swapoff+shmem", AGREEMENT)
-                    .in(Shmem.class, k -> new Shmem(k) {
+            mteBug("shmem", "shmem-swap-in-ignores-punch", "swapoff+shmem", AGREEMENT)
+                    .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected boolean unchanged(int off, int slot, int pfn) {
                             return k.frames.slot(pfn) == slot;
                         }
                     }),
             // Hole punching leaks the slot of a swapped-out shmem page.
-            bug("shmem", "punch-forgets-slot", "swapoff+shmem", "SlotInUseIsReferenced")
-                    .in(Punch.class, k -> new Punch(k) {
+            mteBug("shmem", "punch-forgets-slot", "swapoff+shmem", "SlotInUseIsReferenced")
+                    .replacing(Punch.class, k -> new Punch(k) {
                         @Override
                         protected void freeSwap(int off, int slot) {}
                     }),
             // Hole punching leaves the page mapped.
-            bug("shmem", "punch-forgets-mappings", "swapoff+shmem", "SharedPteMapsFilePage")
-                    .in(Punch.class, k -> new Punch(k) {
+            mteBug("shmem", "punch-forgets-mappings", "swapoff+shmem", "SharedPteMapsFilePage")
+                    .replacing(Punch.class, k -> new Punch(k) {
                         @Override
                         protected void unmapMapping(int pfn) {}
                     }),
             // MADV_WIPEONFORK is accepted on a shared VMA.
-            bug("shmem", "wipeonfork-accepts-shared-vma", "fork+shmem", "WipeOnForkVmaIsPrivate")
-                    .in(MadviseFork.class, k -> new MadviseFork(k) {
+            mteBug("shmem", "wipeonfork-accepts-shared-vma", "fork+shmem", "WipeOnForkVmaIsPrivate")
+                    .replacing(MadviseFork.class, k -> new MadviseFork(k) {
                         @Override
                         protected boolean canWipe(int mm, int va) {
                             return true;
                         }
                     }),
             // shmem writepage leaks the page cache reference.
-            bug("shmem", "writepage-keeps-reference", "swapoff+shmem", "RefcountMatchesReferences")
-                    .in(Pageout.class, k -> new Pageout(k) {
+            mteBug("shmem", "writepage-keeps-reference", "swapoff+shmem", "RefcountMatchesReferences")
+                    .replacing(Pageout.class, k -> new Pageout(k) {
                         @Override
                         protected void putPageCache(int pfn) {}
                     }),
             // Two shmem pages are swapped out to one slot.
-            bug("shmem", "writepage-takes-used-slot", "tiny-shmem-mremap", "ShmemSlotHasOneUser")
-                    .in(Pageout.class, k -> new Pageout(k) {
+            mteBug("shmem", "writepage-takes-used-slot", "tiny-shmem-mremap", "ShmemSlotHasOneUser")
+                    .replacing(Pageout.class, k -> new Pageout(k) {
                         @Override
                         protected @Nullable Rejection canAllocSlot(int slot) {
                             Rejection rejection = super.canAllocSlot(slot);
@@ -107,22 +107,22 @@ final class ShmemBugs {
                         }
                     }),
             // fork treats a shared mapping as private.
-            bug("shmem", "shmem-fork-copies-ptes", "swap+fork+shmem", AGREEMENT).in(Fork.class, k -> new Fork(k) {
+            mteBug("shmem", "shmem-fork-copies-ptes", "swap+fork+shmem", AGREEMENT).replacing(Fork.class, k -> new Fork(k) {
                 @Override
                 protected boolean needsCopy(int mm, int va) {
                     return true;
                 }
             }),
             // Migration of a shmem page leaves the old page in the page cache.
-            bug("shmem", "migrate-forgets-file", "swap+migration+shmem", "SharedPteMapsFilePage")
-                    .from("synthetic, based on \"fix shmem xarray update during migration\"")
-                    .in(Migrate.class, k -> new Migrate(k) {
+            mteBug("shmem", "migrate-forgets-file", "swap+migration+shmem", "SharedPteMapsFilePage")
+                    .withOrigin("synthetic, based on \"fix shmem xarray update during migration\"")
+                    .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void moveInFile(int to, int from) {}
                     }),
             // An untagged mapping of a shmem page clears PG_mte_tagged.
-            bug("shmem", "shmem-untagged-mapper-hides-tags", "swap+fork+shmem", "ExposedTagsAreValid")
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("shmem", "shmem-untagged-mapper-hides-tags", "swap+fork+shmem", "ExposedTagsAreValid")
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         public void setPte(int mm, int va, long newPte) {
                             super.setPte(mm, va, newPte);

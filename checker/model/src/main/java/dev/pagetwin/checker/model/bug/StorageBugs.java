@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.storage;
+import static dev.pagetwin.checker.model.bug.BugBuilder.tagStorageBug;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.arch.contpte.ContpteTables;
@@ -31,17 +31,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
  * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
- * from the specification. {@code from} says where the idea for the bug comes from. {@code in} gives the faulty code: a
- * subclass that replaces one part of {@code k}, the simulated kernel. See {@link Row}.
+ * from the specification. The faulty code follows, as a subclass of one part of the kernel {@code k}. See
+ * {@link BugBuilder}.
  */
 final class StorageBugs {
     private StorageBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // Freeing a page that was never tagged leaks its tag storage.
-            storage("tagstorage-free-if-tagged", "tag-storage+zap", "TagBlockCountMatchesUsers")
-                    .from("RFC v2 of " + Subjects.TAG_STORAGE)
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-free-if-tagged", "tag-storage+zap", "TagBlockCountMatchesUsers")
+                    .withOrigin("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected boolean releases(@PfnNo int head, int pages) {
                             // The correct code also releases the storage of a page that has reserved it but has no tags
@@ -50,9 +50,9 @@ final class StorageBugs {
                         }
                     }),
             // A failed tag storage reservation is treated as success.
-            storage("tagstorage-failure-is-success", "tag-storage+migration", "TagBlockHoldsTagsOrData")
-                    .from("derived from RFC v2 of " + Subjects.TAG_STORAGE)
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-failure-is-success", "tag-storage+migration", "TagBlockHoldsTagsOrData")
+                    .withOrigin("derived from RFC v2 of " + Subjects.TAG_STORAGE)
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public void tryReserve(@PfnNo int head) {
                             super.tryReserve(head);
@@ -61,9 +61,9 @@ final class StorageBugs {
                         }
                     }),
             // An interrupted tag storage reservation returns success.
-            storage("tagstorage-signal-is-success", "tag-storage+mprotect+migration", AGREEMENT)
-                    .from("derived from RFC v2 of " + Subjects.TAG_STORAGE)
-                    .in(Storage.class, k -> new Storage(k) {
+            tagStorageBug("tagstorage-signal-is-success", "tag-storage+mprotect+migration", AGREEMENT)
+                    .withOrigin("derived from RFC v2 of " + Subjects.TAG_STORAGE)
+                    .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected void abort(@PfnNo int pfn, int why) {
                             super.abort(pfn, why);
@@ -73,20 +73,20 @@ final class StorageBugs {
                         }
                     }),
             // An interrupted reservation leaks its tag storage block.
-            storage("tagstorage-failed-claim-keeps-blocks", "tag-storage+mprotect+migration", AGREEMENT)
-                    .in(Storage.class, k -> new Storage(k) {
+            tagStorageBug("tagstorage-failed-claim-keeps-blocks", "tag-storage+mprotect+migration", AGREEMENT)
+                    .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected void abort(@PfnNo int pfn, int why) {}
                     }),
             // A tagged allocation that fails keeps its page.
-            storage("tagstorage-failed-alloc-leaks-page", "tiny-storage-alloc", "RefcountMatchesReferences")
-                    .in(Storage.class, k -> new Storage(k) {
+            tagStorageBug("tagstorage-failed-alloc-leaks-page", "tiny-storage-alloc", "RefcountMatchesReferences")
+                    .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected void freeNewFolio(@PfnNo int pfn) {}
                     }),
             // A tagged allocation zeroes tags before data has left the block.
-            storage("tagstorage-alloc-zeroes-tags-early", "tiny-storage-alloc", "ProgramReadsItsData")
-                    .in(TaggedAlloc.class, k -> new TaggedAlloc(k) {
+            tagStorageBug("tagstorage-alloc-zeroes-tags-early", "tiny-storage-alloc", "ProgramReadsItsData")
+                    .replacing(TaggedAlloc.class, k -> new TaggedAlloc(k) {
                         @Override
                         protected void alloc(@PfnNo int pfn, int order) {
                             super.alloc(pfn, order);
@@ -95,27 +95,27 @@ final class StorageBugs {
                         }
                     }),
             // A fault retries forever on a pinned tag storage block.
-            storage("tagstorage-retries-forever", "tiny-storage-protect", AGREEMENT)
-                    .from("review of RFC v2 of " + Subjects.TAG_STORAGE)
-                    .in(Storage.class, k -> new Storage(k) {
+            tagStorageBug("tagstorage-retries-forever", "tiny-storage-protect", AGREEMENT)
+                    .withOrigin("review of RFC v2 of " + Subjects.TAG_STORAGE)
+                    .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean shouldRetry(int tries) {
                             return true;
                         }
                     }),
             // A fault migrates a pinned folio when its tag storage is pinned too.
-            storage("tagstorage-moves-pinned-folio", "tiny-storage-pinned", AGREEMENT)
-                    .from("discussion of " + Subjects.TAG_STORAGE)
-                    .in(Storage.class, k -> new Storage(k) {
+            tagStorageBug("tagstorage-moves-pinned-folio", "tiny-storage-pinned", AGREEMENT)
+                    .withOrigin("discussion of " + Subjects.TAG_STORAGE)
+                    .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean isPinned(@PfnNo int pfn) {
                             return false;
                         }
                     }),
             // A tag storage page is mapped tagged.
-            storage("tagstorage-tags-storage", "tag-storage+mprotect+migration", AGREEMENT)
-                    .from("RFC v2 of " + Subjects.TAG_STORAGE)
-                    .in(Storage.class, k -> new Storage(k) {
+            tagStorageBug("tagstorage-tags-storage", "tag-storage+mprotect+migration", AGREEMENT)
+                    .withOrigin("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean hasTagStorage(@PfnNo int pfn) {
                             // A frame that is itself part of a block has no storage for tags of its own.
@@ -123,17 +123,17 @@ final class StorageBugs {
                         }
                     }),
             // A fault maps a page tagged without reserving tag storage.
-            storage("tagstorage-maps-unreserved", "tag-storage+mprotect+migration", "SuccessHasItsEffect")
-                    .in(Storage.class, k -> new Storage(k) {
+            tagStorageBug("tagstorage-maps-unreserved", "tag-storage+mprotect+migration", "SuccessHasItsEffect")
+                    .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean hasTagStorage(@PfnNo int pfn) {
                             return true;
                         }
                     }),
             // mprotect installs an accessible tagged PTE for a page without tag storage.
-            storage("tagstorage-pte-not-prot-none", "tag-storage+mprotect+ptrace", "AccessibleTagsHaveStorage")
-                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
-                    .in(Mapping.class, k -> new Mapping(k) {
+            tagStorageBug("tagstorage-pte-not-prot-none", "tag-storage+mprotect+ptrace", "AccessibleTagsHaveStorage")
+                    .withOrigin("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .replacing(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected long waiting(long pte) {
                             // The correct code returns the PROT_NONE form of the PTE.
@@ -141,11 +141,11 @@ final class StorageBugs {
                         }
                     }),
             // A PTE made PROT_NONE for tag storage loses its tagged memory type.
-            storage(
+            tagStorageBug(
                             "tagstorage-prot-none-loses-attribute",
                             "tag-storage+mprotect+ptrace",
                             "PteWithoutStorageIsProtNone")
-                    .in(Mapping.class, k -> new Mapping(k) {
+                    .replacing(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected long waiting(long pte) {
                             // Build the same PTE without the tagged attribute, and then make that PTE wait.
@@ -154,8 +154,8 @@ final class StorageBugs {
                         }
                     }),
             // mprotect clears VM_MTE while a page waits for tag storage.
-            storage("tagstorage-mprotect-clears-vm-mte", "medium-storage", "PteWithoutStorageIsProtNone")
-                    .in(Mprotect.class, k -> new Mprotect(k) {
+            tagStorageBug("tagstorage-mprotect-clears-vm-mte", "medium-storage", "PteWithoutStorageIsProtNone")
+                    .replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override
                         protected byte changed(byte vma, Prot prot, boolean mte) {
                             // The correct code keeps VM_MTE once it is set.
@@ -163,8 +163,8 @@ final class StorageBugs {
                         }
                     }),
             // A tag storage page is marked as having tag storage itself.
-            storage("tagstorage-storage-counts-as-reserved", "tag-storage+migration", "StorageIsNotTagged")
-                    .in(PageAlloc.class, k -> new PageAlloc(k) {
+            tagStorageBug("tagstorage-storage-counts-as-reserved", "tag-storage+migration", "StorageIsNotTagged")
+                    .replacing(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
                         protected void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {
                             super.prepNewPage(pfn, zero, zeroTags);
@@ -174,17 +174,17 @@ final class StorageBugs {
                         }
                     }),
             // Two faults race to reserve one tag storage block.
-            storage("tagstorage-two-claims", "tag-storage+fork+mprotect", "TagReservationsAreSerialised")
-                    .in(Storage.class, k -> new Storage(k) {
+            tagStorageBug("tagstorage-two-claims", "tag-storage+fork+mprotect", "TagReservationsAreSerialised")
+                    .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean claimedByAnother() {
                             return false;
                         }
                     }),
             // PTRACE_POKEMTETAGS writes to a page without tag storage.
-            storage("tagstorage-poke-unreserved", "tag-storage+mprotect+ptrace", AGREEMENT)
-                    .from("RFC v2 of " + Subjects.TAG_STORAGE)
-                    .in(Ptrace.class, k -> new Ptrace(k) {
+            tagStorageBug("tagstorage-poke-unreserved", "tag-storage+mprotect+ptrace", AGREEMENT)
+                    .withOrigin("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected boolean followsWrite(long pte) {
                             // This decides whether ptrace may write through the PTE. A waiting PTE must be refused.
@@ -192,9 +192,9 @@ final class StorageBugs {
                         }
                     }),
             // PTRACE_PEEKMTETAGS reads a page without tag storage.
-            storage("tagstorage-peek-unreserved", "tag-storage+mprotect+ptrace", AGREEMENT)
-                    .from("RFC v2 of " + Subjects.TAG_STORAGE)
-                    .in(Ptrace.class, k -> new Ptrace(k) {
+            tagStorageBug("tagstorage-peek-unreserved", "tag-storage+mprotect+ptrace", AGREEMENT)
+                    .withOrigin("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected @Nullable Rejection hasTagStorage(long pte) {
                             // Null means that the read may go ahead.
@@ -202,17 +202,17 @@ final class StorageBugs {
                         }
                     }),
             // A tagged allocation returns a tag storage page.
-            storage("tagstorage-takes-tagged", "tag-storage+migration", AGREEMENT)
-                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
-                    .in(PageAlloc.class, k -> new PageAlloc(k) {
+            tagStorageBug("tagstorage-takes-tagged", "tag-storage+migration", AGREEMENT)
+                    .withOrigin("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .replacing(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
                         public boolean allowsTaggedAlloc(@PfnNo int frame) {
                             return true;
                         }
                     }),
             // A tag storage block is allocated for data while it is being reserved.
-            storage("tagstorage-data-under-claim", "tag-storage+fork+mprotect", AGREEMENT)
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-data-under-claim", "tag-storage+fork+mprotect", AGREEMENT)
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public boolean unavailableForData(@PfnNo int frame, boolean anyTaggedVma) {
                             // The correct code also refuses a block whose reservation is still in progress.
@@ -220,8 +220,8 @@ final class StorageBugs {
                         }
                     }),
             // A tag storage block is reserved while it holds data.
-            storage("tagstorage-claims-data", "tag-storage+migration", AGREEMENT)
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-claims-data", "tag-storage+migration", AGREEMENT)
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public boolean empty(@PfnNo int block) {
                             // The correct code tests that no frame of the block holds data.
@@ -229,30 +229,30 @@ final class StorageBugs {
                         }
                     }),
             // A tag storage page gets a long-term pin.
-            storage("tagstorage-longterm-pin", "tag-storage+mprotect+pin", AGREEMENT)
-                    .in(Pin.class, k -> new Pin(k) {
+            tagStorageBug("tagstorage-longterm-pin", "tag-storage+mprotect+pin", AGREEMENT)
+                    .replacing(Pin.class, k -> new Pin(k) {
                         @Override
                         protected boolean refusesLongTerm(@PfnNo int pfn) {
                             return false;
                         }
                     }),
             // A tag storage block is reserved with dirty data cache lines.
-            storage("tagstorage-dirty-data-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
-                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-dirty-data-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
+                    .withOrigin("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateData(@PfnNo int block) {}
                     }),
             // A tag storage block is released with dirty tag cache lines.
-            storage("tagstorage-dirty-tag-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
-                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-dirty-tag-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
+                    .withOrigin("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {}
                     }),
             // Only the last page's tag cache lines are cleaned.
-            storage("tagstorage-cleans-last-page", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
-                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            tagStorageBug("tagstorage-cleans-last-page", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
+                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {
                             // visit() tests each block of this folio. "leaving" is the number of the folio's pages that
@@ -265,8 +265,8 @@ final class StorageBugs {
                         }
                     }),
             // A PTE made PROT_NONE for tag storage stays in its contpte block.
-            storage("tagstorage-prot-none-keeps-cont", "tag-storage+contpte", "ContpteBlockIsWhole")
-                    .in(PageTables.class, k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            tagStorageBug("tagstorage-prot-none-keeps-cont", "tag-storage+contpte", "ContpteBlockIsWhole")
+                    .replacing(PageTables.class, k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         public long getAndClear(int mm, @VpnNo int va) {
                             long pte = word(mm, va);

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
 
 import dev.pagetwin.impl.arch.mte.MteSpilled;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
@@ -15,36 +15,36 @@ import java.util.List;
  *
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
  * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows. See {@link Row}.
+ * {@code AGREEMENT} means any difference from the specification. The faulty code follows. See {@link BugBuilder}.
  */
 final class StoreBugs {
     private StoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // Tag compression drops the last of four runs.
-            bug("swap", "compressed-drops-last-run", "medium", "NoLostTags")
-                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
-                    .inHooks(() -> new MteSwapTags(n -> new CompressedTagStore(n, new DropsFourthRun(n))) {}),
+            mteBug("swap", "compressed-drops-last-run", "medium", "NoLostTags")
+                    .withOrigin("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .replacingHooks(() -> new MteSwapTags(n -> new CompressedTagStore(n, new DropsFourthRun(n))) {}),
             // Tag compression loses a run that covers the whole page.
-            bug("swap", "compressed-loses-longest-run", "tiny-runs", "NoLostTags")
-                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("swap", "compressed-loses-longest-run", "tiny-runs", "NoLostTags")
+                    .withOrigin("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean store(int slot, byte[] tags) {
                             return super.store(slot, isOneRun(tags) ? new byte[tags.length] : tags);
                         }
                     }),
             // Tags spilled to a file are not read back with their page.
-            bug("swap", "spilled-forgets-staging", "tiny-sync", "ProgramReadsItsTags")
-                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
-                    .inHooks(() -> new MteSpilled(0) {
+            mteBug("swap", "spilled-forgets-staging", "tiny-sync", "ProgramReadsItsTags")
+                    .withOrigin("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .replacingHooks(() -> new MteSpilled(0) {
                         @Override
                         protected void stage(int slot) {}
                     }),
             // A freed tag buffer stays in the slot index.
-            bug("swap", "slab-keeps-freed-object", "tiny-sync", "NoLeakedTagStorage")
-                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
-                    .inHooks(() -> new MteSwapTags(KeepsFreedObjects::new) {}));
+            mteBug("swap", "slab-keeps-freed-object", "tiny-sync", "NoLeakedTagStorage")
+                    .withOrigin("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .replacingHooks(() -> new MteSwapTags(KeepsFreedObjects::new) {}));
 
     /** Whether all granules have the same tag. A byte holds two tags. */
     private static boolean isOneRun(byte[] tags) {

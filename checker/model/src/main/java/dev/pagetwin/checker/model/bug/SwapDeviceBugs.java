@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.Ids;
@@ -18,15 +18,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
  * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
  * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. See {@link Row}.
+ * part of the kernel {@code k}. See {@link BugBuilder}.
  */
 final class SwapDeviceBugs {
     private SwapDeviceBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // swapoff erases the saved tags of another swap device.
-            bug("swap", "swapoff-invalidates-all-devices", "tiny-devices", "NoLostTags")
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("swap", "swapoff-invalidates-all-devices", "tiny-devices", "NoLostTags")
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         public void swapInvalidateArea(int type) {
                             for (int device = 0; device < env().geometry().devices(); device++) {
@@ -35,23 +35,23 @@ final class SwapDeviceBugs {
                         }
                     }),
             // Slots at the same offset on two swap devices share saved tags.
-            bug("swap", "store-forgets-type", "tiny-devices", "NoLostTags").inHooks(() -> new MteSwapTags() {
+            mteBug("swap", "store-forgets-type", "tiny-devices", "NoLostTags").replacingHooks(() -> new MteSwapTags() {
                 @Override
                 protected long key(int slot) {
                     return slot % env().geometry().slotsPerDevice();
                 }
             }),
             // swapoff of the second swap device finishes while it is in use.
-            bug("swap", "swapoff-checks-first-device", "tiny-devices", "DisabledSwapDeviceIsEmpty")
-                    .in(Swapoff.class, k -> new Swapoff(k) {
+            mteBug("swap", "swapoff-checks-first-device", "tiny-devices", "DisabledSwapDeviceIsEmpty")
+                    .replacing(Swapoff.class, k -> new Swapoff(k) {
                         @Override
                         protected boolean inUse(int device) {
                             return super.inUse(0);
                         }
                     }),
             // A slot is allocated on a swap device during its swapoff.
-            bug("swap", "allocation-ignores-swapoff", "tiny-devices", "NewSlotWasAvailable")
-                    .in(Reclaim.class, k -> new Reclaim(k) {
+            mteBug("swap", "allocation-ignores-swapoff", "tiny-devices", "NewSlotWasAvailable")
+                    .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected @Nullable Rejection canAllocSlots(int slot, int order) {
                             boolean inSwapoff = slot != Ids.NO_SLOT
@@ -61,8 +61,8 @@ final class SwapDeviceBugs {
                         }
                     }),
             // Slot allocation ignores swap device priority.
-            bug("swap", "allocation-ignores-priority", "tiny-devices", AGREEMENT)
-                    .in(Reclaim.class, k -> new Reclaim(k) {
+            mteBug("swap", "allocation-ignores-priority", "tiny-devices", AGREEMENT)
+                    .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected @Nullable Rejection canAllocSlots(int slot, int order) {
                             Rejection rejection = super.canAllocSlots(slot, order);

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.Row.bug;
-import static dev.pagetwin.checker.model.bug.Row.visible;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
+import static dev.pagetwin.checker.model.bug.BugBuilder.mteBugInResults;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.mm.PteCodec;
@@ -19,23 +19,23 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
  * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
  * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. A {@code visible} bug must show in the result of a step. See {@link Row}.
+ * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
  */
 final class TagBugs {
     private TagBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // mprotect sets PG_mte_tagged without locking or clearing the tags.
-            bug("vma", "mprotect-only-sets-flag", "swap+fork+mprotect", "ClearingPrecedesFlag")
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("vma", "mprotect-only-sets-flag", "swap+fork+mprotect", "ClearingPrecedesFlag")
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         public void clearTags(int pfn) {
                             env().setTagged(pfn);
                         }
                     }),
             // The allocator sets PG_mte_tagged on a page with stale tags.
-            bug("access", "allocator-flags-every-page", "swap+mremap", "NoStaleTags")
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("access", "allocator-flags-every-page", "swap+mremap", "NoStaleTags")
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
                             super.prepNewPage(pfn, zero, zeroTags);
@@ -43,34 +43,34 @@ final class TagBugs {
                         }
                     }),
             // Tag initialisation sets PG_mte_tagged without zeroing the tags.
-            bug("vma", "tag-init-does-not-zero", "swap+mremap", "FlagAfterTags")
-                    .from("synthetic, based on commit c4c597f1b367")
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("vma", "tag-init-does-not-zero", "swap+mremap", "FlagAfterTags")
+                    .withOrigin("synthetic, based on commit c4c597f1b367")
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         public void clearTags(int pfn) {
                             env().tryTagLock(pfn);
                         }
                     }),
             // set_pte_at installs a tagged PTE without setting PG_mte_tagged.
-            bug("access", "set-pte-forgets-tags", "swap+fork+mprotect", "ExposedTagsAreValid")
-                    .from("synthetic, based on commit adfb6609c680")
-                    .in(Mapping.class, k -> new Mapping(k) {
+            mteBug("access", "set-pte-forgets-tags", "swap+fork+mprotect", "ExposedTagsAreValid")
+                    .withOrigin("synthetic, based on commit adfb6609c680")
+                    .replacing(Mapping.class, k -> new Mapping(k) {
                         @Override
                         public void syncTags(int mm, int va, long pte) {}
                     }),
             // Two processes race to initialise the tags of one page.
-            bug("vma", "tag-lock-ignored", "swap+fork+mprotect", "TagLockHasOneHolder")
-                    .from("fixed in Linux 6.2 by commit d77e59a8fccd")
-                    .in(Row.hooks(ClearsWithoutLock::new).with(Mapping.class, k -> new Mapping(k) {
+            mteBug("vma", "tag-lock-ignored", "swap+fork+mprotect", "TagLockHasOneHolder")
+                    .withOrigin("fixed in Linux 6.2 by commit d77e59a8fccd")
+                    .inDesign(BugBuilder.referenceWithHooks(ClearsWithoutLock::new).with(Mapping.class, k -> new Mapping(k) {
                         @Override
                         public boolean waitsForTags(long pte) {
                             return false;
                         }
                     })),
             // Without the tag lock, a second initialisation wipes stored tags.
-            bug("vma", "tag-init-without-lock", "tiny-tag-init", "ProgramReadsItsTags")
-                    .from("synthetic, based on commit d77e59a8fccd")
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("vma", "tag-init-without-lock", "tiny-tag-init", "ProgramReadsItsTags")
+                    .withOrigin("synthetic, based on commit d77e59a8fccd")
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected void initTags(int pfn) {
                             if (!env().tagged(pfn)) {
@@ -80,18 +80,18 @@ final class TagBugs {
                         }
                     }),
             // The task that loses the tag lock still clears the tags.
-            bug("vma", "tag-init-loser-clears", "tiny-tag-init", "ProgramReadsItsTags")
-                    .inHooks(ClearsWithoutLock::new),
+            mteBug("vma", "tag-init-loser-clears", "tiny-tag-init", "ProgramReadsItsTags")
+                    .replacingHooks(ClearsWithoutLock::new),
             // A COW fault copies data but not tags.
-            visible("fork", "cow-forgets-tags", "swap+fork", "ProgramReadsItsTags")
-                    .in(Cow.class, k -> new Cow(k) {
+            mteBugInResults("fork", "cow-forgets-tags", "swap+fork", "ProgramReadsItsTags")
+                    .replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected void copyTags(int to, int from, boolean tagged) {}
                     }),
             // A COW copy sets PG_mte_tagged before it copies the tags.
-            bug("fork", "copy-sets-flag-early", "swap+fork", "FlagAfterTags")
-                    .from("the ordering bug described in commit e059853d14ca")
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("fork", "copy-sets-flag-early", "swap+fork", "FlagAfterTags")
+                    .withOrigin("the ordering bug described in commit e059853d14ca")
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected void copyTags(int to, int from) {
                             env().setTagged(to);
@@ -99,9 +99,9 @@ final class TagBugs {
                         }
                     }),
             // A COW copy of an untagged page gets PG_mte_tagged.
-            bug("fork", "copy-flags-untagged-page", "swap+fork+mprotect", "FlagAfterTags")
-                    .from("synthetic, based on commit a8e5e5146ad0")
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("fork", "copy-flags-untagged-page", "swap+fork+mprotect", "FlagAfterTags")
+                    .withOrigin("synthetic, based on commit a8e5e5146ad0")
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         public void copyHighpage(int to, int from) {
                             super.copyHighpage(to, from);
@@ -109,7 +109,7 @@ final class TagBugs {
                         }
                     }),
             // The allocator does not zero the tags of a new PROT_MTE page.
-            bug("access", "new-page-keeps-tags", "swap+mremap", "FlagAfterTags").inHooks(() -> new MteSwapTags() {
+            mteBug("access", "new-page-keeps-tags", "swap+mremap", "FlagAfterTags").replacingHooks(() -> new MteSwapTags() {
                 @Override
                 public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
                     if (zeroTags) {
@@ -118,28 +118,28 @@ final class TagBugs {
                 }
             }),
             // A freed page keeps PG_mte_tagged.
-            bug("access", "free-keeps-flag", "swap+mremap", "FreePageHasNoState")
-                    .inHooks(() -> new MteSwapTags() {
+            mteBug("access", "free-keeps-flag", "swap+mremap", "FreePageHasNoState")
+                    .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         public void freePagesPrepare(int pfn) {}
                     }),
             // mprotect without PROT_MTE clears VM_MTE.
-            bug("vma", "mprotect-drops-mte", "small-mix", "VmasChangeAsRequested")
-                    .in(Mprotect.class, k -> new Mprotect(k) {
+            mteBug("vma", "mprotect-drops-mte", "small-mix", "VmasChangeAsRequested")
+                    .replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override
                         protected byte changed(byte vma, Prot prot, boolean mte) {
                             return VmaFlags.of(prot, mte);
                         }
                     }),
             // PTRACE_POKEMTETAGS does not mark the page dirty.
-            bug("access", "poke-forgets-dirty", "swap+madv-free+ptrace", "OnlyLazyFreeIsDiscardable")
-                    .in(Ptrace.class, k -> new Ptrace(k) {
+            mteBug("access", "poke-forgets-dirty", "swap+madv-free+ptrace", "OnlyLazyFreeIsDiscardable")
+                    .replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected void markDirty(int pfn) {}
                     }),
             // PTRACE_POKEMTETAGS writes to a read-only page without a write fault.
-            bug("access", "poke-writes-read-only-page", "zap+ptrace", "AccessGoesThroughPte")
-                    .in(Ptrace.class, k -> new Ptrace(k) {
+            mteBug("access", "poke-writes-read-only-page", "zap+ptrace", "AccessGoesThroughPte")
+                    .replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected boolean followsWrite(long pte) {
                             return PteCodec.isPresent(pte) && PteCodec.prot(pte).readable();
