@@ -5,7 +5,7 @@ import static dev.pagetwin.checker.jqwik.GoalTransformers.hasNextStep;
 
 import dev.pagetwin.checker.jqwik.MmArbitraries.Access;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.random.generate.Weights;
+import dev.pagetwin.checker.model.random.generate.RejectionRanks;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
@@ -80,8 +80,8 @@ final class MmActions {
                 .withAction(16, wholeCall())
                 .withAction(24, racingCall())
                 // Try steps that the state forbids or that must wait, and then only steps that must wait for a task.
-                .withAction(6, rejectedStep(Weights.FORBIDDEN))
-                .withAction(8, rejectedStep(Weights.CONTENDED))
+                .withAction(6, rejectedStep(RejectionRanks.FORBIDDEN))
+                .withAction(8, rejectedStep(RejectionRanks.CONTENDED))
                 .withAction(10, storeTag())
                 .withAction(3, storeData())
                 .withAction(5, loadData())
@@ -148,7 +148,7 @@ final class MmActions {
     /**
      * Tries a step that the specification rejects. The implementation must reject it too.
      *
-     * @param minInterest leaves out steps that are rejected for a duller reason. {@link Weights#interest} ranks a
+     * @param minInterest leaves out steps that are rejected for a duller reason. {@link RejectionRanks#rank} ranks a
      *     missing object lowest, then an object that forbids the step, and contention with another task highest
      */
     private Action.Dependent<Twin> rejectedStep(int minInterest) {

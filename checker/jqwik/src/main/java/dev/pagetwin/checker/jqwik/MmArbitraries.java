@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.model.random.generate.RejectionRanks;
 import dev.pagetwin.checker.model.random.generate.Weights;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.core.TaggedSwap.Address;
@@ -119,11 +120,11 @@ final class MmArbitraries {
     }
 
     /**
-     * Draws an operation that the specification rejects. {@link Weights#interest} ranks the reasons for a rejection by
+     * Draws an operation that the specification rejects. {@link RejectionRanks#rank} ranks the rejections by
      * how much they are worth testing, and the operation's reason must rank at least {@code minInterest}.
      */
     Optional<Arbitrary<Op>> rejectedOps(Machine m, int minInterest) {
-        return opsMatching(op -> Weights.interest(op.guard(m)) >= minInterest);
+        return opsMatching(op -> RejectionRanks.rank(op.guard(m)) >= minInterest);
     }
 
     /** Draws an enabled operation together with a race: another CPU uses a present PTE during the operation. */

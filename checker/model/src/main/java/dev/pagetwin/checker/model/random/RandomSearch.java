@@ -99,6 +99,15 @@ public final class RandomSearch {
      * @throws Unsupported if a failure does not repeat
      */
     public @Nullable Found run(long seed, Limit limit, Progress progress, Predicate<Found> wanted) {
+        Found failedReplay = replaySeededBugs(seed, limit, progress, wanted);
+        if (failedReplay != null) {
+            return failedReplay;
+        }
+        return executeBatches(seed, limit, progress, wanted);
+    }
+
+    /** Executes the replays that are still due, on the caller's thread. Returns the first wanted failure, or null. */
+    private @Nullable Found replaySeededBugs(long seed, Limit limit, Progress progress, Predicate<Found> wanted) {
         while (runs < schedule.replays() && !limit.stop().shouldStop()) {
             progress.at("replaying seeded bugs", 0, limit.steps());
             int count = (int) Math.min(RUNS_PER_BATCH, schedule.replays() - runs);
@@ -113,6 +122,11 @@ public final class RandomSearch {
                 return replays.found();
             }
         }
+        return null;
+    }
+
+    /** Hands rounds of batches to the workers. Returns the first wanted failure, or null at the limit. */
+    private @Nullable Found executeBatches(long seed, Limit limit, Progress progress, Predicate<Found> wanted) {
         long stepsBefore = coverage.steps();
         // The first round starts even if the replays have used up a short time limit.
         boolean isFirstRound = limit.steps() > 0 && !limit.stop().shouldStop();

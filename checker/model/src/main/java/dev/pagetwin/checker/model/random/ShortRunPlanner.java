@@ -36,7 +36,7 @@ final class ShortRunPlanner {
     private static final int FRESH_ONE_IN = 3;
 
     /** One in so many short runs is an {@link ActivityRun}. */
-    private static final int WHOLE_CALLS_ONE_IN = 5;
+    private static final int ACTIVITY_RUN_ONE_IN = 5;
 
     /** One in so many runs that continue given steps starts from a {@link PartialFolio}. */
     private static final int PARTIAL_FOLIO_ONE_IN = 8;
@@ -61,7 +61,7 @@ final class ShortRunPlanner {
      * The machines of the {@link ActivityRun}s. Empty for a design that changes core mm, which gains more from the
      * variety of single steps.
      */
-    private final List<Preset> wholeCallPresets;
+    private final List<Preset> activityRunPresets;
 
     /**
      * Collects the sources that apply to the design.
@@ -96,7 +96,7 @@ final class ShortRunPlanner {
         boolean hasOwnPageTables = design.cpus().size() > 1;
         boolean hasSweeps = hasOwnPageTables && !continuedStarts.isEmpty() && compare != Compare.RESULTS;
         this.sweeps = hasSweeps ? CleanFolioRun.all(design.cpus()) : List.of();
-        this.wholeCallPresets = isFullSearch && design.hasOnlyHooks() ? ActivityRun.presets(design) : List.of();
+        this.activityRunPresets = isFullSearch && design.hasOnlyHooks() ? ActivityRun.presets(design) : List.of();
     }
 
     /** The presets of the fresh runs. */
@@ -110,17 +110,18 @@ final class ShortRunPlanner {
 
     /** Plans a run from any of the four sources. {@code index} is its number among the runs of this planner. */
     PlannedRun plan(long index, long seed) {
-        if (wholeCallPresets.isEmpty()) {
+        if (activityRunPresets.isEmpty()) {
             return planSingleSteps(index, seed);
         }
-        long wholeCallRuns = index / WHOLE_CALLS_ONE_IN;
-        return isLastOfEvery(WHOLE_CALLS_ONE_IN, index)
-                ? wholeCallsRun(wholeCallRuns, seed)
-                : planSingleSteps(index - wholeCallRuns, seed);
+        long activityRuns = index / ACTIVITY_RUN_ONE_IN;
+        if (isLastOfEvery(ACTIVITY_RUN_ONE_IN, index)) {
+            return planActivityRun(activityRuns, seed);
+        }
+        return planSingleSteps(index - activityRuns, seed);
     }
 
-    private PlannedRun wholeCallsRun(long number, long seed) {
-        Preset preset = wholeCallPresets.get((int) (number % wholeCallPresets.size()));
+    private PlannedRun planActivityRun(long number, long seed) {
+        Preset preset = activityRunPresets.get((int) (number % activityRunPresets.size()));
         return new PlannedRun(
                 PlannedRun.Origin.FRESH,
                 design,
@@ -148,9 +149,10 @@ final class ShortRunPlanner {
             return runFromStart(PlannedRun.Origin.CONTINUED, continuedStarts, continuedRuns, seed);
         }
         long partialRuns = continuedRuns / PARTIAL_FOLIO_ONE_IN;
-        return isLastOfEvery(PARTIAL_FOLIO_ONE_IN, continuedRuns)
-                ? runFromStart(PlannedRun.Origin.CONTINUED, partialFolios, partialRuns, seed)
-                : runFromStart(PlannedRun.Origin.CONTINUED, continuedStarts, continuedRuns - partialRuns, seed);
+        if (isLastOfEvery(PARTIAL_FOLIO_ONE_IN, continuedRuns)) {
+            return runFromStart(PlannedRun.Origin.CONTINUED, partialFolios, partialRuns, seed);
+        }
+        return runFromStart(PlannedRun.Origin.CONTINUED, continuedStarts, continuedRuns - partialRuns, seed);
     }
 
     private PlannedRun sweep(CleanFolioRun calls, long seed) {

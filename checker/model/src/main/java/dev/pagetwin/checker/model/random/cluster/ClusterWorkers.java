@@ -10,6 +10,7 @@ import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunBatch;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.IOException;
 import java.io.Serializable;
@@ -41,10 +42,10 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
         implements BatchWorkers {
     private static final int BATCHES_PER_SHARD = 32;
 
-    /**
-     * The schedules of a worker's JVM, by design, comparison and presets. Reusing one saves rebuilding its generators.
-     */
-    private static final Map<List<Object>, RunSchedule> SCHEDULES = new ConcurrentHashMap<>();
+    private record ScheduleKey(Design design, Compare compare, List<String> presets) {}
+
+    /** The schedules of a worker's JVM. Reusing a schedule saves rebuilding its generators. */
+    private static final Map<ScheduleKey, RunSchedule> SCHEDULES = new ConcurrentHashMap<>();
 
     /**
      * What a worker sends back.
@@ -61,7 +62,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
         public Answer run() {
             Design design = name.design();
             RunSchedule schedule = SCHEDULES.computeIfAbsent(
-                    List.of(design, name.compare(), presets),
+                    new ScheduleKey(design, name.compare(), presets),
                     key -> new RunSchedule(
                             design, name.compare(), PresetSelection.expandNames("--preset", presets), SeededBugRun.committed()));
             List<RunBatch.Tested> passed = new ArrayList<>();
@@ -90,13 +91,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
     @Override
     public List<Supplier<RunBatch.Executed>> execute(
             List<RunBatch> batches, Predicate<RandomSearch.Found> wanted, RunSchedule schedule) {
-        int shards = Math.max(1, Math.min(cluster.shards(), batches.size()));
-        List<Job> jobs = new ArrayList<>();
-        for (int shard = 0; shard < shards; shard++) {
-            int from = batches.size() * shard / shards;
-            int to = batches.size() * (shard + 1) / shards;
-            jobs.add(new Job(name, presets, List.copyOf(batches.subList(from, to))));
-        }
+        List<Job> jobs = divideIntoJobs(batches);
         List<Answer> answers;
         try {
             answers = cluster.run(jobs);
@@ -110,21 +105,35 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
             }
         }
         List<Supplier<RunBatch.Executed>> results = new ArrayList<>();
-        for (int shard = 0; shard < shards; shard++) {
-            List<RunBatch.Tested> passed = answers.get(shard).passed();
-            passed.forEach(tested ->
-                    results.add(() -> new RunBatch.Executed(tested, /* unwanted= */ List.of(), /* found= */ null)));
+        for (int shard = 0; shard < jobs.size(); shard++) {
             List<RunBatch> sent = jobs.get(shard).batches();
+            List<RunBatch.Tested> passed = answers.get(shard).passed();
+            for (RunBatch.Tested tested : passed) {
+                results.add(() -> new RunBatch.Executed(tested, /* unwanted= */ List.of(), /* found= */ null));
+            }
             for (int i = passed.size(); i < sent.size(); i++) {
                 RunBatch batch = sent.get(i);
                 boolean failedOnWorker = i == passed.size();
-                results.add(
-                        failedOnWorker
-                                ? () -> repeatFailure(batch, schedule, wanted)
-                                : () -> batch.execute(schedule, wanted));
+                if (failedOnWorker) {
+                    results.add(() -> repeatFailure(batch, schedule, wanted));
+                } else {
+                    results.add(() -> batch.execute(schedule, wanted));
+                }
             }
         }
         return results;
+    }
+
+    /** Makes one job of consecutive batches for each shard. */
+    private List<Job> divideIntoJobs(List<RunBatch> batches) {
+        int shards = Math.max(1, Math.min(cluster.shards(), batches.size()));
+        List<Job> jobs = new ArrayList<>();
+        for (int shard = 0; shard < shards; shard++) {
+            int from = batches.size() * shard / shards;
+            int to = batches.size() * (shard + 1) / shards;
+            jobs.add(new Job(name, presets, List.copyOf(batches.subList(from, to))));
+        }
+        return jobs;
     }
 
     /**

@@ -42,7 +42,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
     private static final Va START = Va.of(0);
 
     /** The PTEs in a contpte block on arm64 with 4 KB pages. */
-    private static final int REAL_BLOCK = 16;
+    private static final int PTES_PER_REAL_BLOCK = 16;
 
     /**
      * The runs for each given CPU whose hardware sets the dirty bit. Blocks of 2 PTEs come first. Blocks of 16 cost
@@ -50,12 +50,12 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
      */
     public static List<CleanFolioRun> all(List<Cpu> cpus) {
         List<CleanFolioRun> runs = new ArrayList<>();
-        for (int block : List.of(2, REAL_BLOCK)) {
+        for (int ptesPerBlock : List.of(2, PTES_PER_REAL_BLOCK)) {
             for (Cpu cpu : cpus) {
                 boolean isLowestOrHighestLevel = cpu.bbmLevel() == 0 || cpu.bbmLevel() == Cpu.BBM_WITHOUT_ABORTS;
-                if (cpu.managesDirty() && (block < REAL_BLOCK || isLowestOrHighestLevel)) {
-                    Preset preset = preset(block).on(cpu);
-                    calls(block).forEach(calls -> runs.add(new CleanFolioRun(preset, calls)));
+                if (cpu.managesDirty() && (ptesPerBlock < PTES_PER_REAL_BLOCK || isLowestOrHighestLevel)) {
+                    Preset preset = preset(ptesPerBlock).on(cpu);
+                    calls(ptesPerBlock).forEach(calls -> runs.add(new CleanFolioRun(preset, calls)));
                 }
             }
         }
@@ -63,22 +63,22 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
     }
 
     /** The order of a folio of two blocks. */
-    private static int folioOrder(int block) {
-        return Integer.numberOfTrailingZeros(2 * block);
+    private static int folioOrder(int ptesPerBlock) {
+        return Integer.numberOfTrailingZeros(2 * ptesPerBlock);
     }
 
-    private static Preset preset(int block) {
+    private static Preset preset(int ptesPerBlock) {
         Bounds bounds = new Bounds(
                         /* mms= */ 2,
-                        /* vas= */ 4 * block + 1,
-                        /* pages= */ 4 * block,
+                        /* vas= */ 4 * ptesPerBlock + 1,
+                        /* pages= */ 4 * ptesPerBlock,
                         /* slots= */ 1,
                         /* granules= */ 1,
                         /* tags= */ 2,
                         /* data= */ 2,
                         Profile.DEFAULT)
-                .withOrder(folioOrder(block))
-                .withCont(block);
+                .withOrder(folioOrder(ptesPerBlock))
+                .withCont(ptesPerBlock);
         return new Preset("clean-folio", "races with a clean folio", bounds, Preset.MORE, Set.of());
     }
 
@@ -86,29 +86,33 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
      * The calls of each run. They apply the kernel's PTE helpers to a single PTE, to whole blocks, and to a range with
      * a partial block at each end.
      */
-    private static List<List<Op>> calls(int block) {
-        int pages = 2 * block;
+    private static List<List<Op>> calls(int ptesPerBlock) {
+        int pages = 2 * ptesPerBlock;
         Va second = Va.of(1);
         Va last = Va.of(pages - 1);
         Op fork = new Fork(MM, MmId.of(1));
+        Op keepFirstFromChild = new MadviseFork(MM, START, /* len= */ 1, ForkAdvice.DONTFORK);
+        Op keepLastFromChild = new MadviseFork(MM, last, /* len= */ 1, ForkAdvice.DONTFORK);
         return List.of(
+                // mprotect of one PTE, of both blocks, and of all but the outermost PTEs.
                 protectAndRestore(START, 1),
                 protectAndRestore(last, 1),
                 protectAndRestore(START, pages),
                 protectAndRestore(second, pages - 2),
+                // mremap to an address that is not aligned to a block.
                 List.of(new Mremap(MM, START, pages, pages, Va.of(pages + 1))),
+                // fork of the whole folio, and of all but its outermost pages.
                 List.of(fork),
-                List.of(
-                        new MadviseFork(MM, START, 1, ForkAdvice.DONTFORK),
-                        new MadviseFork(MM, last, 1, ForkAdvice.DONTFORK),
-                        fork),
+                List.of(keepFirstFromChild, keepLastFromChild, fork),
                 protectPartlyShared(last, pages),
+                // Reclaim or madvise clears the access flags, in most runs after a device (Smmu) or a CPU has set one.
                 List.of(new Age.Reference(MM, START)),
                 List.of(new Smmu.Touch(MM, second), new Age.Reference(MM, START)),
                 List.of(new Age.Touch(MM, second), new Age.Cold(MM, START, /* races= */ false)),
                 List.of(new Munmap(MM, START, 1), new Smmu.Touch(MM, second), new Age.Reference(MM, second)),
+                // The whole folio is discarded, or replaced by another.
                 List.of(new Batch.Discard(MM, START, /* busy= */ false)),
-                List.of(new ReplaceFolio(MM, START, folioOrder(block), Pfn.of(pages))));
+                List.of(new ReplaceFolio(MM, START, folioOrder(ptesPerBlock), Pfn.of(pages))));
     }
 
     /**

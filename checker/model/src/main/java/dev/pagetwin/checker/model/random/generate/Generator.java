@@ -220,8 +220,8 @@ public final class Generator {
             Op best = arbitraryStep();
             for (int i = random.nextInt(NEAR_MISS_SAMPLE); i > 0; i--) {
                 Op op = arbitraryStep();
-                // guard() returns the reason why the step is rejected, and interest() ranks that reason.
-                if (Weights.interest(op.guard(m)) > Weights.interest(best.guard(m))) {
+                // guard() returns the reason why the step is rejected.
+                if (RejectionRanks.rank(op.guard(m)) > RejectionRanks.rank(best.guard(m))) {
                     best = op;
                 }
             }

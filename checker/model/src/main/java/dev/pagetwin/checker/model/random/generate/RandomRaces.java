@@ -51,9 +51,12 @@ record RandomRaces(RandomNumbers random) {
     /** Returns the step, perhaps with a race. The race hits a PTE in a contpte block that the step changes. */
     Op addTo(Op op, Machine before) {
         // A step with a race is compared in full, which costs much in a large machine.
-        boolean getsRace = ModelSize.isLarge(before.bounds())
-                ? random.oneIn(ModelSize.stepsPerComparison(before.bounds()))
-                : !random.oneIn(3);
+        boolean getsRace;
+        if (ModelSize.isLarge(before.bounds())) {
+            getsRace = random.oneIn(ModelSize.stepsPerComparison(before.bounds()));
+        } else {
+            getsRace = !random.oneIn(3);
+        }
         // A step keeps a race that it already has. A rejected step (guard() is not null) changes no PTE.
         if (!getsRace || op instanceof Raced || op.guard(before) != null) {
             return op;
@@ -93,11 +96,7 @@ record RandomRaces(RandomNumbers random) {
                 ptesBeforeAndAfter.stream().anyMatch(pte -> pte.prot().writable() && !pte.dirty());
         boolean canBecomeYoung = ptesBeforeAndAfter.stream().anyMatch(pte -> pte.age() != AccessFlag.YOUNG);
         if (random.oneIn(READER_ONE_IN)) {
-            boolean beforeWrite = random.oneIn(3);
-            int accessesOfBlock = 2 * block.size();
-            // The race comes just before the step's PTE write or read with this number, counted from 1.
-            int number = 1 + (beforeWrite ? random.nextInt(accessesOfBlock + 1) : random.ofAnyScale(accessesOfBlock));
-            return new PteRace(RacingAccess.GUP, mm, va, beforeWrite, number);
+            return raceWithLocklessReader(mm, va, block.size());
         }
         if (!canBecomeDirty && !canBecomeYoung) {
             return null;
@@ -108,6 +107,14 @@ record RandomRaces(RandomNumbers random) {
         // Most races come just before a write, since that is after all the reads on which the written value depends.
         boolean beforeWrite = !random.oneIn(6);
         return new PteRace(access, mm, va, beforeWrite, random.ofAnyScale(beforeWrite ? WRITES : READS));
+    }
+
+    private PteRace raceWithLocklessReader(MmId mm, Va va, int ptesPerBlock) {
+        boolean beforeWrite = random.oneIn(3);
+        int accessesOfBlock = 2 * ptesPerBlock;
+        // The race comes just before the step's PTE write or read with this number, counted from 1.
+        int number = 1 + (beforeWrite ? random.nextInt(accessesOfBlock + 1) : random.ofAnyScale(accessesOfBlock));
+        return new PteRace(RacingAccess.GUP, mm, va, beforeWrite, number);
     }
 
     /** Gives one step in {@code oneIn} a busy lock. Mostly its first trylock fails, since most steps have only one. */

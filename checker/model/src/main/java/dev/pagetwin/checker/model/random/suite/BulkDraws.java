@@ -13,9 +13,9 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -47,10 +47,12 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
 
         /** The numbers below {@code count}, with 0 repeated so that it is at least a third of the list. */
         private static List<Integer> mostlyFirst(int count) {
-            // Start below zero, and turn each negative number into another 0.
-            return IntStream.range(-count / 2 - 1, count)
-                    .mapToObj(index -> Math.max(0, index))
-                    .toList();
+            int extraZeroes = count / 2 + 1;
+            List<Integer> numbers = new ArrayList<>(Collections.nCopies(extraZeroes, 0));
+            for (int number = 0; number < count; number++) {
+                numbers.add(number);
+            }
+            return List.copyOf(numbers);
         }
     }
 
@@ -96,10 +98,10 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
      */
     Op call(Machine m) {
         Kind kind = random.pick(Kind.WEIGHTED);
-        Op call = call(kind);
+        Op call = callOfKind(kind);
         int redraws = random.oneIn(6) ? 0 : REDRAWS;
         for (int i = 0; i < redraws && hasNoEffect(call, m); i++) {
-            call = call(kind);
+            call = callOfKind(kind);
         }
         return call;
     }
@@ -108,7 +110,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
         return call.apply(m).machine() == m;
     }
 
-    private Op call(Kind kind) {
+    private Op callOfKind(Kind kind) {
         MmId mm = random.pick(places.mms);
         int from = random.pick(places.addresses);
         int to = random.pick(places.addresses);
@@ -118,12 +120,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
         int len = Math.min(bounds.vas(), Math.max(1, Math.abs(to - from) + extra));
         Pfn page = Pfn.of(random.pick(places.frames));
         return switch (kind) {
-            case FORK ->
-                new Bulk.Fork(
-                        mm,
-                        random.pick(places.mms.stream()
-                                .filter(child -> !child.equals(mm))
-                                .toList()));
+            case FORK -> new Bulk.Fork(mm, processOtherThan(mm));
             case EXIT ->
                 new Bulk.Exit(random.pick(places.mms.stream().distinct().toList()));
             case MMAP -> new Mmap(mm, va, len, Prot.RW, /* mte= */ random.nextBoolean());
@@ -145,6 +142,12 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
             case SWAPOFF -> new Bulk.Swapoff(random.pick(bounds.deviceIds()), page);
             case SWAPON -> new Swapon(random.pick(bounds.deviceIds()));
         };
+    }
+
+    private MmId processOtherThan(MmId mm) {
+        List<MmId> others =
+                places.mms.stream().filter(other -> !other.equals(mm)).toList();
+        return random.pick(others);
     }
 
     /** An mremap that shrinks the range, keeps its size or adds a page. One in six names no destination. */

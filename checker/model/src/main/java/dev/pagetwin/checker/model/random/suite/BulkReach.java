@@ -38,9 +38,9 @@ final class BulkReach {
         Profile profile = BulkDraws.profile(random).withTagHandling(Profile.SaveAt.WRITEBACK, /* scrubs= */ false);
         return new Bounds(
                 /* mms= */ 2,
-                3 * MOST_PAGES,
-                2 * MOST_PAGES,
-                3 * MOST_PAGES,
+                /* vas= */ 3 * MOST_PAGES,
+                /* pages= */ 2 * MOST_PAGES,
+                /* slots= */ 3 * MOST_PAGES,
                 /* granules= */ 1,
                 /* tags= */ 2,
                 /* data= */ 2,
@@ -77,10 +77,9 @@ final class BulkReach {
         expect(new Bulk.Exit(CHILD), FastLoop.ZAP, pages);
         // A move zaps its destination and the tail that it cuts off.
         boolean movesUp = random.nextBoolean();
-        expect(
-                new Bulk.Mremap(MM, movesUp ? start : start.plus(1), 2, 1, movesUp ? start.plus(2) : start),
-                FastLoop.ZAP,
-                2);
+        Va source = movesUp ? start : start.plus(1);
+        Va destination = movesUp ? start.plus(2) : start;
+        expect(new Bulk.Mremap(MM, source, /* len= */ 2, /* size= */ 1, destination), FastLoop.ZAP, /* ptes= */ 2);
         expect(new Bulk.Munmap(MM, start.plus(3), pages - 3), FastLoop.ZAP, pages - 3);
     }
 

@@ -45,6 +45,42 @@ final class LargeFolioMix {
     private static final MmId PARENT = MmId.of(0);
     private static final MmId CHILD = MmId.of(1);
 
+    /** What happens to a folio before the calls of a round. */
+    private enum Preparation {
+        PIN,
+        BEGIN_MIGRATION,
+        SWAP_OUT_AND_IN,
+        NOTHING
+    }
+
+    /** A preparation is drawn from this list, so half of the folios stay as they are. */
+    private static final List<Preparation> WEIGHTED_PREPARATIONS = List.of(
+            Preparation.PIN,
+            Preparation.BEGIN_MIGRATION,
+            Preparation.SWAP_OUT_AND_IN,
+            Preparation.NOTHING,
+            Preparation.NOTHING,
+            Preparation.NOTHING);
+
+    private enum CallKind {
+        MPROTECT,
+        MUNMAP_OR_DONTNEED,
+        MLOCK,
+        DONTFORK,
+        MREMAP
+    }
+
+    /** A kind of call is drawn from this list, so a kind that is listed more often is more likely. */
+    private static final List<CallKind> WEIGHTED_CALLS = List.of(
+            CallKind.MPROTECT,
+            CallKind.MPROTECT,
+            CallKind.MUNMAP_OR_DONTNEED,
+            CallKind.MLOCK,
+            CallKind.DONTFORK,
+            CallKind.MREMAP,
+            CallKind.MREMAP,
+            CallKind.MREMAP);
+
     private final LiveRun run;
     private final RandomNumbers random;
     private final Cleanup cleanup;
@@ -128,21 +164,19 @@ final class LargeFolioMix {
         if (page == null) {
             return;
         }
-        // Choices 3 to 5 leave the folio as it is.
-        int choice = random.nextInt(6);
-        if (choice == 0) {
+        Preparation preparation = random.pick(WEIGHTED_PREPARATIONS);
+        if (preparation == Preparation.PIN) {
             run.takeIfEnabled(new Pin(mm, va, /* write= */ random.nextBoolean()));
-        } else if (choice == 1) {
+        } else if (preparation == Preparation.BEGIN_MIGRATION) {
             run.takeIfEnabled(new Migrate.Isolate(page));
             run.takeIfEnabled(new Pmd.Unmap(mm, first));
-        } else if (choice == 2) {
+        } else if (preparation == Preparation.SWAP_OUT_AND_IN) {
             // Give one page of the folio tags, and perhaps make it read-only. Then split the PMD mappings in all
             // processes, swap the folio out, and swap it in again.
             cleanup.makeCall(new Mprotect(mm, va, /* len= */ 1, random.pick(List.of(Prot.RW, Prot.RO)), /* mte= */ true));
-            run.machine()
-                    .mms()
-                    .keys()
-                    .forEach(owner -> run.takeIfEnabled(new Pmd.Split(owner, first, /* freeze= */ false)));
+            for (MmId owner : run.machine().mms().keys()) {
+                run.takeIfEnabled(new Pmd.Split(owner, first, /* freeze= */ false));
+            }
             run.takeStepsOf(goals.swapOut(page));
             swapIn(mm, va, page);
         }
@@ -173,13 +207,14 @@ final class LargeFolioMix {
         int from = randomPageCount(pages);
         int len = Math.min(pages - from, random.nextBoolean() ? 1 + random.nextInt(pages) : folioPages);
         Va va = start.plus(from);
-        return switch (random.nextInt(8)) {
-            case 0, 1 ->
+        return switch (random.pick(WEIGHTED_CALLS)) {
+            case MPROTECT ->
                 new Mprotect(mm, va, len, random.pick(List.of(Prot.values())), /* mte= */ random.nextBoolean());
-            case 2 -> random.nextBoolean() ? new Munmap(mm, va, len) : new Madvise(mm, va, len, Advice.DONTNEED);
-            case 3 -> new Mlock(mm, va, len);
-            case 4 -> new MadviseFork(mm, va, len, ForkAdvice.DONTFORK);
-            default -> {
+            case MUNMAP_OR_DONTNEED ->
+                random.nextBoolean() ? new Munmap(mm, va, len) : new Madvise(mm, va, len, Advice.DONTNEED);
+            case MLOCK -> new Mlock(mm, va, len);
+            case DONTFORK -> new MadviseFork(mm, va, len, ForkAdvice.DONTFORK);
+            case MREMAP -> {
                 int distance = randomPageCount(VAS);
                 int size = random.nextBoolean() ? len : 1 + random.nextInt(len + 1);
                 yield new Mremap(mm, va, len, size, Va.of((va.index() + distance) % VAS));

@@ -124,13 +124,41 @@ final class RandomSuiteParts {
      * {@link Claim} policy, which says when a page is given its tag storage.
      */
     static void tagStorage(SuiteRuns runs) {
-        // The arguments of a Region are: its first data frame, its number of data frames, its first frame of tags, its
-        // number of frames of tags, the frames in a block of tags, and the data frames for each frame of tags.
-        Region fromFrameTwo = new Region(2, 8, 10, 2, 1, 4);
-        Region blocksOfThree = new Region(1, 12, 14, 6, 3, 2);
-        Region lowerOfTwo = new Region(0, 6, 12, 2, 2, 4);
-        Region upperOfTwo = new Region(6, 6, 14, 2, 1, 4);
-        Region ordinary = new Region(0, 12, 12, 4, 2, 4);
+        Region fromFrameTwo = new Region(
+                /* memStart= */ 2,
+                /* memPages= */ 8,
+                /* tagStart= */ 10,
+                /* tagPages= */ 2,
+                /* blockPages= */ 1,
+                /* ratio= */ 4);
+        Region blocksOfThree = new Region(
+                /* memStart= */ 1,
+                /* memPages= */ 12,
+                /* tagStart= */ 14,
+                /* tagPages= */ 6,
+                /* blockPages= */ 3,
+                /* ratio= */ 2);
+        Region lowerOfTwo = new Region(
+                /* memStart= */ 0,
+                /* memPages= */ 6,
+                /* tagStart= */ 12,
+                /* tagPages= */ 2,
+                /* blockPages= */ 2,
+                /* ratio= */ 4);
+        Region upperOfTwo = new Region(
+                /* memStart= */ 6,
+                /* memPages= */ 6,
+                /* tagStart= */ 14,
+                /* tagPages= */ 2,
+                /* blockPages= */ 1,
+                /* ratio= */ 4);
+        Region ordinary = new Region(
+                /* memStart= */ 0,
+                /* memPages= */ 12,
+                /* tagStart= */ 12,
+                /* tagPages= */ 4,
+                /* blockPages= */ 2,
+                /* ratio= */ 4);
         List<Preset> layouts = List.of(
                 layout(Claim.ON_DEMAND, fromFrameTwo),
                 layout(Claim.ON_DEMAND, blocksOfThree),
