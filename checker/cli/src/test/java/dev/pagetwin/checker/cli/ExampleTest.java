@@ -128,7 +128,7 @@ class ExampleTest {
         String classpath = System.getProperty("java.class.path");
         assertThat(Breakpoint.firstStackIn(() -> CliRun.of(
                         "replay", "unuse-forgets-restore", "--design=outside.Watched", "--classpath", classpath)))
-                .contains("Replays")
+                .contains("CexFileReplayer")
                 .doesNotContain("Inspector");
     }
 

@@ -139,7 +139,7 @@ class RefinementOfDesignsTest {
     void aConditionThatNoStateMeetsIsInconclusive() throws Exception {
         ExplorationResult explored = explore(design("WithProperties"), "mprotect+swapoff", Compare.REFINEMENT);
         assertThat(new ExploreReport(
-                                "", List.of(), /* strict= */ false, List.of(explored), null, null, List.of(), List.of())
+                                "", List.of(), /* requiresEveryOperation= */ false, List.of(explored), null, null, List.of(), List.of())
                         .verdictSentence())
                 .isEqualTo("INCONCLUSIVE: no state of 1 preset meets @Sometimes MoreRecordsThanSlots");
     }

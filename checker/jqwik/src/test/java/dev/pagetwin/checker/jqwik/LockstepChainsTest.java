@@ -199,7 +199,7 @@ class LockstepChainsTest {
         };
         assertThat(Breakpoint.firstStackIn(
                         () -> assertThatCode(contract::fixedCounterexamplesPass).doesNotThrowAnyException()))
-                .contains("Replays")
+                .contains("CexFileReplayer")
                 .doesNotContain("Inspector");
     }
 

@@ -54,7 +54,7 @@ final class ReplayTarget implements FuzzTarget {
                 Run.of(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
         if (cex.steps().size() <= MAX_SHRUNK
                 && FailureIdentity.of(cex.divergence()).matches(found)) {
-            Counterexample shrunk = CexFileShrinker.shrunk(cex, design, Stop.NEVER);
+            Counterexample shrunk = CexFileShrinker.shrink(cex, design, Stop.NEVER);
             if (shrunk.steps().size() > cex.steps().size()) {
                 throw new AssertionError("longer than before:\n" + Counterexamples.print(shrunk));
             }

@@ -58,13 +58,13 @@ public final class WritersTarget implements FuzzTarget {
         WellFormed.xml(new Svg(10, 10, firstHalf)
                 .rect("node", 1, 1, 2, 2, text)
                 .text("", 1, 1, "start", other)
-                .done());
+                .finish());
         record Document(Map<String, String> members) {}
         Document document = new Document(Map.of(firstHalf, other));
         RunPage.Section section = new RunPage.Section(
                 firstHalf,
                 other,
-                new Svg(9, 9, text).done(),
+                new Svg(9, 9, text).finish(),
                 List.of(text, ">" + firstHalf),
                 List.of(List.of(other, text)));
         VerdictLine lastLine = new VerdictLine(Verdict.FAIL, text);

@@ -40,8 +40,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Replays counterexample files, and collects the results. There are two modes:
  *
  * <ul>
- *   <li>With a <em>target</em>, which is the user's design, every file runs on that design, and is expected to pass.
- *   <li>Without a target, each file runs on the design that it names. If it names a seeded (deliberately planted) bug,
+ *   <li>If the user has given a design, every file runs on that design, and is expected to pass.
+ *   <li>Otherwise each file runs on the design that it names. If it names a seeded (deliberately planted) bug,
  *       it is expected to fail as recorded.
  * </ul>
  *
@@ -53,7 +53,7 @@ public final class CexFileReplayer {
     /** The user's design, a scheme for managing memory tags; null to run each file on the design that it names. */
     private final @Nullable Design userDesign;
 
-    /** What is compared after each step on the target. */
+    /** What is compared after each step on the user's design. */
     private final Compare compare;
 
     /** Compares the run of a seeded bug with what its file records. */
@@ -74,22 +74,22 @@ public final class CexFileReplayer {
     /** The ids of the seeded bugs that have failed as recorded. */
     private final Set<String> reproducedBugIds = new HashSet<>();
 
-    public CexFileReplayer(@Nullable Design target, Compare compare) {
-        this.userDesign = target;
+    public CexFileReplayer(@Nullable Design userDesign, Compare compare) {
+        this.userDesign = userDesign;
         this.compare = compare;
     }
 
     /** Replays every file, even if some cannot be read. */
-    static CexFileReplayer replayAll(List<Path> files, @Nullable Design target, Compare compare, RunContext context) {
-        CexFileReplayer replays = new CexFileReplayer(target, compare);
+    static CexFileReplayer replayAll(List<Path> files, @Nullable Design userDesign, Compare compare, RunContext context) {
+        CexFileReplayer replayer = new CexFileReplayer(userDesign, compare);
         for (Path file : files) {
             if (context.stop().shouldStop()) {
                 break;
             }
-            context.progress().at("replaying " + file.getFileName(), replays.tests.size(), files.size());
-            replays.replay(file);
+            context.progress().at("replaying " + file.getFileName(), replayer.tests.size(), files.size());
+            replayer.replay(file);
         }
-        return replays;
+        return replayer;
     }
 
     /** Replays one file, and records and returns its result. */
@@ -207,7 +207,9 @@ public final class CexFileReplayer {
                 : FailureResults.resultOfReplay(file, failure, divergence, design);
     }
 
-    /** Runs the files' steps on the target again, and passes the design's own debug output on to standard error. */
+    /**
+     * Runs the files' steps on the user's design again, and passes the design's own debug output on to standard error.
+     */
     void showDesignOutput() {
         Design design = userDesign;
         if (design == null) {
@@ -234,7 +236,7 @@ public final class CexFileReplayer {
         return readErrors;
     }
 
-    /** The counts and, without a target, which seeded bugs were reproduced. */
+    /** The counts and, without a user's design, which seeded bugs were reproduced. */
     ReplaySummary summary() {
         List<String> problems = tests.stream()
                 .filter(TestResult::isNewFailure)
@@ -253,7 +255,7 @@ public final class CexFileReplayer {
                 testsRun - problems.size(),
                 problems,
                 isReproducedById,
-                /* onTarget= */ userDesign != null,
+                /* ranOnChosenDesign= */ userDesign != null,
                 skips);
     }
 }

@@ -55,36 +55,36 @@ public record DesignTarget(
     public RunResult shrink(Path file, RunContext context) {
         CexFile cexFile = CexFiles.read(file);
         Counterexample cex = cexFile.counterexample();
-        Design subject = designToRun(cex, design);
-        if (subject == null) {
+        Design failingDesign = designToRun(cex, design);
+        if (failingDesign == null) {
             throw new BadInput(cexFile.name() + ": " + unknownDesignMessage(cex));
         }
         // This throws BadInput if the machine is too large for an exhaustive search.
         CexFiles.check(cexFile, exhaustive != null ? ReplayCost.tooManyOperations(cex) : null);
-        ShrinkResults shrinking = new ShrinkResults(file, cexFile, context);
+        ShrinkResults results = new ShrinkResults(file, cexFile, context);
         Divergence found =
-                Run.of(cex.bounds(), subject, cex.compare(), cex.ops()).divergence();
+                Run.of(cex.bounds(), failingDesign, cex.compare(), cex.ops()).divergence();
         Divergence recorded = cex.divergence();
         // Only the first broken property must be the same. A newer version of pagetwin may find that the same steps
         // break further properties.
         List<String> firstBroken = recorded.broken().stream().limit(1).toList();
         boolean reproduces = new FailureIdentity(recorded.failure(), firstBroken).matches(found);
         if (!reproduces) {
-            return shrinking.doesNotReproduce(found);
+            return results.doesNotReproduce(found);
         }
         Explorer explorer = exhaustive;
         Counterexample shrunk = explorer == null
-                ? CexFileShrinker.shrink(cex, subject, context.stop())
-                : explorer.findShortestCounterexample(cexFile, subject, context);
+                ? CexFileShrinker.shrink(cex, failingDesign, context.stop())
+                : explorer.findShortestCounterexample(cexFile, failingDesign, context);
         if (shrunk == null) {
             // A limit has ended the exhaustive search.
-            return shrinking.notProven();
+            return results.notProven();
         }
         if (!shrunk.steps().equals(cex.steps())) {
             // The steps have changed, so the recorded harm (the effect that a program sees) may no longer be right.
-            shrunk = CexFileShrinker.withRecomputedHarm(shrunk, cex, subject, context.stop());
+            shrunk = CexFileShrinker.withRecomputedHarm(shrunk, cex, failingDesign, context.stop());
         }
-        return shrinking.write(shrunk, /* proven= */ explorer != null);
+        return results.write(shrunk, /* proven= */ explorer != null);
     }
 
     /**
@@ -96,10 +96,11 @@ public record DesignTarget(
     public static @Nullable Design designToRun(Counterexample cex, @Nullable Design given) {
         String id = cex.bug();
         if (id == null) {
-            if (given != null) {
-                DesignField.requireSameParameters(cex, given);
+            if (given == null) {
+                return DesignField.resolve(cex.design());
             }
-            return given != null ? given : DesignField.resolve(cex.design());
+            DesignField.requireSameParameters(cex, given);
+            return given;
         }
         if (given != null) {
             throw new BadInput(cex.id() + ": is a counterexample of the seeded bug " + id

@@ -71,13 +71,13 @@ public record ExhaustiveCheck(
         return new ExhaustiveCheck(
                 design,
                 compare,
-                /* wanted= */ null,
+                /* wantedBug= */ null,
                 presets,
                 /* specOnly= */ false,
                 /* symmetry= */ design.declaresSymmetry(),
                 /* depth= */ ExplorationSettings.NO_DEPTH_LIMIT,
                 /* maxStates= */ Long.MAX_VALUE,
-                /* table= */ null);
+                /* tablePath= */ null);
     }
 
     /**
@@ -195,7 +195,6 @@ public record ExhaustiveCheck(
     /** The results that decide the verdict. Writes the counterexample, if there is one. */
     private List<TestResult> testResults(
             ExploreReport report, @Nullable Counterexample cex, FailureWriter writer, RunContext context) {
-        // withRemedy() adds the design's advice on how to get its untested parts tested.
         List<TestResult> tests = new ArrayList<>(DesignCoverage.withAdviceOnGaps(report.tests(), design));
         if (cex != null) {
             tests.add(writer.write(cex, design, /* notes= */ List.of()));

@@ -33,7 +33,7 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
     private RunResult runEach(List<Path> files) {
         Design design = selected == null ? Designs.reference() : selected;
         StepFileRunner stepFiles = new StepFileRunner(design, compare, context);
-        CexFileReplayer replays = new CexFileReplayer(selected, compare);
+        CexFileReplayer replayer = new CexFileReplayer(selected, compare);
         List<TestResult> tests = new ArrayList<>();
         for (Path file : files) {
             if (context.stop().shouldStop()) {
@@ -43,19 +43,19 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
             tests.add(
                     StepFileRunner.isStepFile(file)
                             ? stepFiles.run(file, /* isOnlyFile= */ files.size() == 1)
-                            : replays.replay(file));
+                            : replayer.replay(file));
         }
-        replays.showDesignOutput();
-        if (files.size() == 1 && !replays.readErrors().isEmpty()) {
-            throw new BadInput(replays.readErrors());
+        replayer.showDesignOutput();
+        if (files.size() == 1 && !replayer.readErrors().isEmpty()) {
+            throw new BadInput(replayer.readErrors());
         }
-        replays.readErrors().forEach(context.errors());
+        replayer.readErrors().forEach(context.errors());
         boolean failed = tests.stream().anyMatch(TestResult::isNewFailure);
         if (!failed) {
             tests.addAll(DesignCoverage.gapResults(design));
         }
-        boolean namesDesigns = selected == null && !files.stream().allMatch(StepFileRunner::isStepFile);
-        String subject = namesDesigns ? "the design that each file names" : ScopeSummary.describeDesign(design);
+        boolean filesChooseDesigns = selected == null && !files.stream().allMatch(StepFileRunner::isStepFile);
+        String subject = filesChooseDesigns ? "the design that each file names" : ScopeSummary.describeDesign(design);
         String tested = subject + " against the specification";
         return FileResults.summarise(tests, tested, List.of(design), FileResults.describeCounts(tests));
     }

@@ -59,7 +59,7 @@ public final class FileResults {
      */
     public static RunResult summarise(List<TestResult> tests, String tested, List<Design> designs, String conclusion) {
         if (tests.stream().anyMatch(TestResult::isNewFailure)) {
-            return new RunResult(tests, List.of(), conclusion, null, null);
+            return new RunResult(tests, List.of(), conclusion, /* json= */ null, /* html= */ null);
         }
         ScopeSummary scope = new ScopeSummary(tested).add(Heading.NOT_TESTED, ScopeSummary.REAL_LINUX);
         List<String> skipReasons = tests.stream()
@@ -74,6 +74,6 @@ public final class FileResults {
             notes.addAll(design.notes());
         }
         List<String> summary = scope.linesAboveVerdict(conclusion, LINES_OF_FILE, "--json");
-        return new RunResult(tests, summary, conclusion, new Document(notes), null);
+        return new RunResult(tests, summary, conclusion, new Document(notes), /* html= */ null);
     }
 }

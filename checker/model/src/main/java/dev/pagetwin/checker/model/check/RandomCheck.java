@@ -161,8 +161,8 @@ public final class RandomCheck {
         // The schedule lists the runs of the search. Its first runs repeat the recorded steps of each seeded bug.
         RunSchedule schedule = new RunSchedule(design, compare, selectedPresets, SeededBugRun.committed());
         // Stage 1: the files.
-        CexFileReplayer replays = replayFiles();
-        ReplaySummary files = replays.summary();
+        CexFileReplayer replayer = replayFiles();
+        ReplaySummary files = replayer.summary();
 
         // Stage 2: the random search.
         RandomSearch search = new RandomSearch(schedule, workers());
@@ -190,7 +190,7 @@ public final class RandomCheck {
             // Each seeded bug builds on the reference implementation. If the reference implementation is broken, many
             // files of seeded bugs stop reproducing, all for that one cause. Drop their results, so that they do not
             // bury the real failure. The last line of the output still counts them.
-            tests.removeAll(replays.notReproduced());
+            tests.removeAll(replayer.notReproduced());
         }
         for (String signature : budgeted.knownFailures()) {
             tests.add(ModelVerdicts.judge(new KnownFailure("random test", signature)));
@@ -248,7 +248,6 @@ public final class RandomCheck {
     /** Adds the report's own results to {@link #tests}, and packs them with the summary, the JSON and the HTML page. */
     private RunResult result(CheckReport report, List<String> summary, Throughput throughput) {
         CheckReport.Failure failure = report.failure();
-        // withRemedy() adds the design's advice on how to get its untested parts tested.
         tests.addAll(DesignCoverage.withAdviceOnGaps(report.tests(), design));
         List<RunPage.Found> links = FailureResults.linksToPage(failure == null ? null : failure.counterexample());
         return new RunResult(
@@ -270,16 +269,16 @@ public final class RandomCheck {
         if (directory == null && userDesign == null) {
             directory = Counterexamples.directory();
         }
-        CexFileReplayer replays = CexFileReplayer.replayAll(
+        CexFileReplayer replayer = CexFileReplayer.replayAll(
                 directory == null ? List.of() : CexFiles.below(directory),
                 userDesign,
                 compare,
                 stageContext(0, PERCENT_AFTER_FILES));
-        if (!replays.readErrors().isEmpty()) {
-            throw new BadInput(replays.readErrors());
+        if (!replayer.readErrors().isEmpty()) {
+            throw new BadInput(replayer.readErrors());
         }
-        tests.addAll(replays.tests());
-        return replays;
+        tests.addAll(replayer.tests());
+        return replayer;
     }
 
     /**
@@ -298,13 +297,12 @@ public final class RandomCheck {
                 skips.merge(reason, 1, Integer::sum);
             }
         }
-        // "held" counts the replays with the expected result. "onTarget" says that they ran on the user's design.
         return new ReplaySummary(
                 files.filesReplayed() + replayed,
-                /* held= */ files.filesAsExpected() + passed,
+                files.filesAsExpected() + passed,
                 files.unexpectedResults(),
                 files.isReproducedByBugId(),
-                /* onTarget= */ true,
+                /* ranOnChosenDesign= */ true,
                 skips);
     }
 

@@ -28,19 +28,16 @@ record ShrinkResults(Path path, CexFile original, RunContext context) {
     /** The file does not fail as recorded. {@code found} is the failure that it has instead, or null. */
     RunResult doesNotReproduce(@Nullable Divergence found) {
         String instead = found == null ? "all steps pass" : "it " + found.summary();
-        return result(
-                ModelVerdicts.judge(new RecordedFailure(
-                        original.name(), /* reproduces= */ false, "does not reproduce: " + instead)),
-                null);
+        RecordedFailure evidence =
+                new RecordedFailure(original.name(), /* reproduces= */ false, "does not reproduce: " + instead);
+        return result(ModelVerdicts.judge(evidence), /* json= */ null);
     }
 
     /** The exhaustive search for the shortest counterexample did not finish. */
     RunResult notProven() {
         String reason = context.stop().shouldStop() ? "interrupted" : "a limit was reached";
-        return result(
-                ModelVerdicts.judge(
-                        new Shrunk(original.name(), /* finished= */ false, "not proven minimal: " + reason)),
-                null);
+        Shrunk evidence = new Shrunk(original.name(), /* finished= */ false, "not proven minimal: " + reason);
+        return result(ModelVerdicts.judge(evidence), /* json= */ null);
     }
 
     /**
@@ -50,11 +47,7 @@ record ShrinkResults(Path path, CexFile original, RunContext context) {
      */
     RunResult write(Counterexample shrunk, boolean proven) {
         Counterexample before = original.counterexample();
-        Path file = context.out()
-                .resolve(
-                        path.toString().equals("-")
-                                ? before.id() + Counterexamples.EXTENSION
-                                : String.valueOf(path.getFileName()));
+        Path file = context.out().resolve(outputFileName());
         boolean isUnchanged = file.equals(path) && Counterexamples.print(shrunk).equals(original.text());
         if (!isUnchanged && !context.tryWrite(() -> CexFiles.write(file, shrunk))) {
             return new RunResult(
@@ -75,13 +68,22 @@ record ShrinkResults(Path path, CexFile original, RunContext context) {
                 + note
                 + (isUnchanged ? "" : ", was " + Phrases.count(before.steps().size(), "step"));
         return result(
-                ModelVerdicts.judge(new Shrunk(file.toString(), !stopped, message))
+                ModelVerdicts.judge(new Shrunk(file.toString(), /* finished= */ !stopped, message))
                         .withCounterexample(file),
                 json);
     }
 
+    /** The name of the input file or, for standard input, a name made of the counterexample's id. */
+    private String outputFileName() {
+        boolean isStandardInput = path.toString().equals("-");
+        if (isStandardInput) {
+            return original.counterexample().id() + Counterexamples.EXTENSION;
+        }
+        return String.valueOf(path.getFileName());
+    }
+
     private static RunResult result(TestResult test, @Nullable Document json) {
-        return new RunResult(List.of(test), List.of(), test.name() + ": " + test.message(), json, null);
+        return new RunResult(List.of(test), List.of(), test.name() + ": " + test.message(), json, /* html= */ null);
     }
 
     /** The JSON report, with the numbers of steps before and after shrinking. */

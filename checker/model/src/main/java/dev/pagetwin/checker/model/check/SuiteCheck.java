@@ -44,9 +44,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@
         List<Supplier<List<PlannedRun>>> plans = WorkerPool.inOrder(
                 threads,
                 parts.size(),
-                index -> context.stop().shouldStop()
-                        ? List.of()
-                        : parts.get(index).runs(context.seed()),
+                index -> planUnlessStopped(parts.get(index), context),
                 /* isLast= */ plan -> false);
         StringJoiner summary = new StringJoiner(", ");
         for (SuitePart part : parts) {
@@ -62,17 +60,28 @@ record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@
                 RandomSearch.Found failure = outcome.failure();
                 if (!outcome.hasRun()) {
                     break;
-                } else if (outcome.isNew()) {
+                }
+                if (outcome.isNew()) {
                     return new SuiteCheck(summary.toString(), runs.get(done), failure);
-                } else if (failure != null) {
+                }
+                if (failure != null) {
                     search.addKnown(failure);
                 }
                 done++;
             }
-            summary.add(subject(part) + " (" + (done < planned.size() ? done + " of " : "")
-                    + Phrases.count(planned.size(), "run") + ")");
+            summary.add(describePart(part, done, planned.size()));
         }
-        return new SuiteCheck(summary.toString(), /* failed= */ null, /* found= */ null);
+        return new SuiteCheck(summary.toString(), /* failedRun= */ null, /* failure= */ null);
+    }
+
+    private static List<PlannedRun> planUnlessStopped(SuitePart part, RunContext context) {
+        return context.stop().shouldStop() ? List.of() : part.runs(context.seed());
+    }
+
+    /** A phrase such as "snapshots (3 of 12 runs)", or "snapshots (12 runs)" if all were done. */
+    private static String describePart(SuitePart part, int runsDone, int runsPlanned) {
+        String share = runsDone < runsPlanned ? runsDone + " of " : "";
+        return subject(part) + " (" + share + Phrases.count(runsPlanned, "run") + ")";
     }
 
     /** Picks evenly spaced runs. {@code share} is the fraction to pick, from 0 to 1. */

@@ -44,11 +44,11 @@ final class TableFile {
     /** The JSON form of a finished search, with the memory and the time that it took. */
     private record Saved(SearchResult outcome, long bytes, long nanos) {}
 
-    /** @param strict whether every operation that a preset enables must have run */
-    TableFile(Path file, Design design, boolean strict) {
+    /** @param requiresEveryOperation whether every operation that a preset enables must have run */
+    TableFile(Path file, Design design, boolean requiresEveryOperation) {
         this.file = file;
         this.savedResultsDirectory = Path.of(file + ".unfinished");
-        this.table = new ExploreTable(strict);
+        this.table = new ExploreTable(requiresEveryOperation);
         this.codeDigest = digestOf(design);
     }
 
@@ -111,10 +111,10 @@ final class TableFile {
     /**
      * Adds a new row, and writes the table.
      *
-     * @param left the presets that have yet to be searched
+     * @param presetsNotSearched the presets that have yet to be searched
      * @throws BadInput if a file cannot be written
      */
-    void add(ExplorationResult row, List<String> left) {
+    void add(ExplorationResult row, List<String> presetsNotSearched) {
         table.add(row);
         Path target = savedFile(row.settings());
         // Only an interrupt or a full heap leaves a search incomplete below its limit of states.
@@ -123,7 +123,7 @@ final class TableFile {
         if (target != null && finished && row.failingSteps() == null) {
             Output.write(target, new Gson().toJson(new Saved(row.outcome(), row.peakBytes(), row.nanos())));
         }
-        Output.write(file, table.text(left));
+        Output.write(file, table.text(presetsNotSearched));
     }
 
     /**
@@ -132,8 +132,8 @@ final class TableFile {
      *
      * @throws BadInput if a file cannot be written
      */
-    void finish(List<String> left, boolean interrupted) {
-        Output.write(file, table.text(left));
+    void finish(List<String> presetsNotSearched, boolean interrupted) {
+        Output.write(file, table.text(presetsNotSearched));
         try {
             if (!interrupted && Files.isDirectory(savedResultsDirectory)) {
                 Directories.delete(savedResultsDirectory);

@@ -23,7 +23,10 @@ final class DescriptionDraft {
 
     private DescriptionDraft() {}
 
-    /** Describes a diverging run and its continuation. The last line states the user-visible effect. */
+    /**
+     * Describes the steps of a failing run and, if {@code end} is given, the further steps that lead to an effect on
+     * user space. The last line then states that effect.
+     */
     static List<String> describe(List<Step> steps, @Nullable End end) {
         List<String> lines = new ArrayList<>();
         int skipped = steps.size() > MAX_STEPS ? steps.size() - LAST_STEPS : 0;
@@ -32,7 +35,9 @@ final class DescriptionDraft {
         }
         lines.addAll(narrate(steps.subList(skipped, steps.size())));
         if (end != null) {
-            lines.addAll(end.steps().isEmpty() ? List.of() : narrate(end.steps()));
+            if (!end.steps().isEmpty()) {
+                lines.addAll(narrate(end.steps()));
+            }
             lines.add("");
             lines.add("In the end " + end.harm().words() + ".");
         }
@@ -43,7 +48,8 @@ final class DescriptionDraft {
     private static List<String> narrate(List<Step> steps) {
         List<String> phrases = new ArrayList<>();
         for (Step step : steps) {
-            phrases.add(phrase(step.op(), step.result()) + (phrases.size() == steps.size() - 1 ? "." : ";"));
+            boolean isLast = phrases.size() == steps.size() - 1;
+            phrases.add(phrase(step.op(), step.result()) + (isLast ? "." : ";"));
         }
         return Wrap.pieces("", phrases, " ", WIDTH);
     }

@@ -47,7 +47,7 @@ public final class SeededBugSearch {
         RandomSearch.Found found = search.run(seed, limit.or(stop), progress, run -> bug.shownBy(run.divergence()));
         long steps = search.coverage().steps();
         if (found == null) {
-            return new SearchedBug(bug, steps, /* counterexample= */ null, /* found= */ List.of());
+            return new SearchedBug(bug, steps, /* counterexample= */ null, /* stepsBeforeShrinking= */ List.of());
         }
         // The shrunk run must fail in the same way, and still break the properties that the bug is known to break.
         FailureIdentity identity = new FailureIdentity(found.divergence().failure(), bug.mustBreak());

@@ -117,7 +117,6 @@ public record CheckJson(
             Map<String, Boolean> bugsCaught,
             @Json.OmitNull @Nullable Map<String, Integer> skippedFiles) {
         static ReplayedJson of(ReplaySummary replayed) {
-            // onTarget() is true if the user has chosen a design to check. Only then are skipped files listed.
             return new ReplayedJson(
                     replayed.filesReplayed(),
                     replayed.filesAsExpected(),

@@ -44,8 +44,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param replayed the results of the replayed counterexamples
  * @param stressRunsText the report's line of text about the stress runs, which use machines of realistic size
  * @param exhaustedCasesText the report's line of text about the cases that were tested exhaustively
- * @param suiteText the report's line of text about the further tests of the reference implementation; null if they did not
- *     run
+ * @param suiteText the report's line of text about the further tests of the reference implementation; null if they did
+ *     not run
  * @param core the searches of the cores
  * @param presets one row for each preset, with its numbers of steps and runs
  * @param failure the failure that has ended the search, or null
@@ -96,7 +96,6 @@ public record CheckReport(
         return failure != null || hasFailedReplays();
     }
 
-    /** A finding describes a replayed counterexample that did not give the expected result. */
     private boolean hasFailedReplays() {
         return !replayed.unexpectedResults().isEmpty();
     }
@@ -127,7 +126,6 @@ public record CheckReport(
     }
 
     private String passMessage() {
-        // Scope.SAMPLE is the caveat that another seed may find more.
         return Phrases.count(coverage.steps(), "random step") + " agree " + ScopeSummary.SAMPLE_CAVEAT;
     }
 

@@ -36,7 +36,7 @@ public final class CheckText {
             return scope;
         }
         ReplaySummary replayed = report.replayed();
-        // onTarget() is true if the user has chosen a design. Otherwise the check also tests itself on the seeded bugs.
+        // Without a design of the user, the check also tests itself on the seeded bugs.
         if (!replayed.ranOnChosenDesign()) {
             int bugs = replayed.isReproducedByBugId().size();
             String caught = replayed.reproducedBugCount() == bugs ? "all " : replayed.reproducedBugCount() + " of ";
@@ -64,8 +64,9 @@ public final class CheckText {
             parts.add("the steps of " + Phrases.count(replayed.filesReplayed(), "seeded bug"));
         }
         boolean isReference = report.design().equals(Designs.reference().name());
-        return (isReference ? ScopeSummary.describeDesign(Designs.reference()) : report.design()) + " against the specification: "
-                + (parts.isEmpty() ? "no run has ended" : String.join(", ", parts)) + "; seed " + report.seed();
+        String design = isReference ? ScopeSummary.describeDesign(Designs.reference()) : report.design();
+        String runs = parts.isEmpty() ? "no run has ended" : String.join(", ", parts);
+        return design + " against the specification: " + runs + "; seed " + report.seed();
     }
 
     /** The coverage tables, and a list of what each part of the check has covered, for --verbose. */

@@ -13,21 +13,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Supplies {@link ObjectTimelines} with two things that matter for contpte and that the specification's state lacks: the
- * {@code PTE_CONT} bits of each block of PTEs, and the TLB flushes of each step. Both come from the implementation.
+ * Supplies {@link ObjectTimelines} with two things that matter for contpte and that the specification's state lacks:
+ * the {@code PTE_CONT} bits of each block of PTEs, and the TLB flushes of each step. Both come from the implementation.
  */
 final class ContpteTimelines {
-
     /** A longer list of addresses is cut short. */
     private static final int MAX_NAMED = 4;
 
     private ContpteTimelines() {}
 
     /** Says for each block which of its PTEs have {@code PTE_CONT}. */
-    static Map<TimelineKind.Key, String> describeBlocks(RecordedRun.StepSnapshot frame) {
-        Bounds bounds = frame.spec().machine().bounds();
+    static Map<TimelineKind.Key, String> describeBlocks(RecordedRun.StepSnapshot snapshot) {
+        Bounds bounds = snapshot.spec().machine().bounds();
         Map<TimelineKind.Key, String> blocks = new LinkedHashMap<>();
-        if (bounds.cont() <= 1) {
+        if (!hasContpte(bounds)) {
             return blocks;
         }
         for (MmId mm : bounds.mmIds()) {
@@ -37,18 +36,27 @@ final class ContpteTimelines {
                 Va end = block.get(block.size() - 1);
                 blocks.put(
                         TimelineKind.CONTPTE.key(range(mm, start, end) + " contpte", start, end),
-                        describeContBits(frame, mm, block));
+                        describeContBits(snapshot, mm, block));
             }
         }
         return blocks;
     }
 
-    private static String describeContBits(RecordedRun.StepSnapshot frame, MmId mm, List<Va> block) {
+    private static boolean hasContpte(Bounds bounds) {
+        // cont() is the number of PTEs in a contpte block.
+        return bounds.cont() > 1;
+    }
+
+    private static String describeContBits(RecordedRun.StepSnapshot snapshot, MmId mm, List<Va> block) {
         List<String> with = new ArrayList<>();
         List<String> without = new ArrayList<>();
         for (Va va : block) {
-            long pte = frame.implOnly().rawPtes().getOrDefault(mm + " " + va, PteCodec.NONE);
-            (PteCodec.isCont(pte) ? with : without).add(va.symbol());
+            long pte = snapshot.implOnly().rawPtes().getOrDefault(mm + " " + va, PteCodec.NONE);
+            if (PteCodec.isCont(pte)) {
+                with.add(va.symbol());
+            } else {
+                without.add(va.symbol());
+            }
         }
         if (with.isEmpty()) {
             return "no PTE_CONT";
@@ -64,7 +72,7 @@ final class ContpteTimelines {
     /** The timeline of the flushes by core mm and the design; none on a machine without contpte. */
     static List<ObjectTimeline> flushTimeline(RecordedRun recording) {
         Bounds bounds = recording.snapshots().get(0).spec().machine().bounds();
-        if (bounds.cont() <= 1) {
+        if (!hasContpte(bounds)) {
             return List.of();
         }
         List<ObjectTimeline.Change> changes = new ArrayList<>();
@@ -77,13 +85,18 @@ final class ContpteTimelines {
                 }
             }
             if (!ranges.isEmpty()) {
-                changes.add(new ObjectTimeline.Change(
-                        step,
-                        List.of(new ObjectTimeline.Attribute("no flush", null)),
-                        List.of(new ObjectTimeline.Attribute("flush " + Phrases.first(MAX_NAMED, ranges), null))));
+                changes.add(flushChange(step, ranges));
             }
         }
         return changes.isEmpty() ? List.of() : List.of(new ObjectTimeline(TimelineKind.TLB, "TLB", List.of(), changes));
+    }
+
+    /** The change that shows a step's flushes. A flush lasts only for its step, so the value before is always none. */
+    private static ObjectTimeline.Change flushChange(int step, List<String> ranges) {
+        ObjectTimeline.Attribute before = new ObjectTimeline.Attribute("no flush", /* impl= */ null);
+        ObjectTimeline.Attribute after =
+                new ObjectTimeline.Attribute("flush " + Phrases.first(MAX_NAMED, ranges), /* impl= */ null);
+        return new ObjectTimeline.Change(step, List.of(before), List.of(after));
     }
 
     /** A range of addresses, such as {@code A v0-v3}. */

@@ -189,7 +189,7 @@ public record ExploreReport(
         return gaps;
     }
 
-    /** For a strict search that has visited all states and passed, the enabled operations that never ran. */
+    /** The enabled operations that a complete, passing search never ran; empty unless every operation is required. */
     private List<String> enabledButNeverRun(ExplorationResult row) {
         return requiresEveryOperation && row.isExhausted() && !isFailure(row) ? row.operationsNeverTaken() : List.of();
     }

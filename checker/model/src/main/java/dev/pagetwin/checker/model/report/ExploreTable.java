@@ -23,11 +23,11 @@ public final class ExploreTable {
             new StringBuilder(line("features", "bounds", "states", "transitions", "depth", "together", "result"));
 
     private final Set<String> explored = new HashSet<>();
-    private final boolean strict;
+    private final boolean requiresEveryOperation;
 
-    /** @param strict as for an {@link ExploreReport} */
-    public ExploreTable(boolean strict) {
-        this.strict = strict;
+    /** @param requiresEveryOperation whether an enabled operation that never runs counts as a gap in the coverage */
+    public ExploreTable(boolean requiresEveryOperation) {
+        this.requiresEveryOperation = requiresEveryOperation;
     }
 
     /** Appends the row of a preset. */
@@ -45,12 +45,12 @@ public final class ExploreTable {
     }
 
     /**
-     * The rows so far, and one for each preset that an interrupt has {@code left}. If all pairs of features were
-     * explored, further rows name the pairs that cannot be combined.
+     * The rows so far, and one for each preset that was not searched because of an interrupt. If all pairs of features
+     * were explored, further rows name the pairs that cannot be combined.
      */
-    public String text(List<String> left) {
+    public String text(List<String> presetsNotSearched) {
         StringBuilder text = new StringBuilder(finished);
-        left.forEach(name -> text.append(notExplored(
+        presetsNotSearched.forEach(name -> text.append(notExplored(
                 name, ModelVerdicts.judge(new Gaps(name, "interrupted")).text())));
         if (Presets.family("pairs").stream().allMatch(pair -> explored.contains(pair.name()))) {
             for (List<String> pair : Features.incompatiblePairs()) {
@@ -60,13 +60,23 @@ public final class ExploreTable {
         return text.toString();
     }
 
-    /** The last column. A report of this one preset works out its verdict and gaps. */
+    /** The last column: why the search has ended, or its verdict and the gaps in its coverage. */
     private String result(ExplorationResult row) {
-        ExploreReport report = new ExploreReport("", List.of(), strict, List.of(row), null, null, List.of(), List.of());
+        // A report of this one preset works out its verdict and gaps.
+        ExploreReport report = new ExploreReport(
+                /* subject= */ "",
+                /* notes= */ List.of(),
+                requiresEveryOperation,
+                List.of(row),
+                /* counterexample= */ null,
+                /* cexFileName= */ null,
+                /* presetsNotSearched= */ List.of(),
+                /* untested= */ List.of());
         List<String> gaps = report.gaps(row);
-        return row.failingSteps() != null || gaps.isEmpty()
-                ? report.describeOutcome(row)
-                : report.resultOfPreset(row).verdict() + ": " + String.join("; ", gaps);
+        if (row.failingSteps() != null || gaps.isEmpty()) {
+            return report.describeOutcome(row);
+        }
+        return report.resultOfPreset(row).verdict() + ": " + String.join("; ", gaps);
     }
 
     private static String notExplored(String name, String result) {

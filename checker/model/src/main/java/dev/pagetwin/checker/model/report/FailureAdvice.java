@@ -16,9 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The lines of a failure's report that tell the reader what to do next. Above the steps goes the
- * {@link #placesToLookAt}: the places in the source to look at. Below them go the {@link #nextStepLines} that say how
- * to replay the failure and how to keep it as a test.
+ * The lines of a failure's report that tell the reader what to do next. Above the steps go the {@link #placesToLookAt}
+ * in the source. Below them go the {@link #nextStepLines}, which say how to replay the failure and how to keep it as a
+ * test.
  *
  * <p>A counterexample ({@code cex}) is a stored failing run, and a <em>design</em> is the implementation that has
  * failed. The advice depends on whose bug it is:

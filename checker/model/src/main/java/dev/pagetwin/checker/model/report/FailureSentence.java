@@ -65,10 +65,12 @@ public final class FailureSentence {
         Divergence failure = cex.divergence();
         if (failure.differences().isEmpty()) {
             // Only name the rule. Its full statement is general, and the report prints it below the steps.
-            return CexFacts.statementsOfBrokenProperties(cex).keySet().stream()
-                    .findFirst()
-                    .map(rule -> call + " breaks a rule: " + rule)
-                    .orElse(call + " breaks the design's invariant or promise " + String.join(", ", failure.broken()));
+            List<String> builtInRules =
+                    List.copyOf(CexFacts.statementsOfBrokenProperties(cex).keySet());
+            if (builtInRules.isEmpty()) {
+                return call + " breaks the design's invariant or promise " + String.join(", ", failure.broken());
+            }
+            return call + " breaks a rule: " + builtInRules.get(0);
         }
         Difference first = failure.differences().get(0);
         String problem = Objects.requireNonNullElse(CrashPlace.describeThrowSite(failure), first.impl());

@@ -98,25 +98,43 @@ public final class HookText {
      */
     public static List<Row> rows(TracedStep step, ReportFocus focus, @Nullable Divergence failure, boolean failing) {
         HookText text = new HookText(focus, failing);
-        // Hooks that only read PTEs are shown only in a failing step that has left a wrong state. An earlier step
-        // cannot have read a wrong PTE, because the checker compares every PTE after each step.
-        boolean showsReads =
-                failing && failure != null && !failure.differences().isEmpty();
-        // A hook is missing if it is optional and the design does not implement it. Calls of missing hooks are hidden
-        // in the steps before a failure, unless the failure is a leak. The hook that should have freed the memory may
-        // be called long before the leak is found.
-        boolean showsMissing = failing || failure == null || DesignEvidence.isLeak(failure);
-        List<TracedCall> hooks = withoutRereads(step.hooks(), HookText::onlyReadsPtes).stream()
-                .filter(hook -> showsReads || !onlyReadsPtes(hook))
-                // Of the missing hooks, show only the notifications, which return no value.
-                .filter(hook -> !hook.isMissing() || (showsMissing && hook.returnsNothing()))
-                .filter(hook -> failing || !isRoutine(hook))
-                .toList();
+        List<TracedCall> hooks = new ArrayList<>();
+        for (TracedCall hook : withoutRereads(step.hooks(), HookText::onlyReadsPtes)) {
+            if (text.isWorthShowing(hook, failure)) {
+                hooks.add(hook);
+            }
+        }
         // If a hook only reads PTEs, its own row says enough, so its service calls are left out.
         Consumer<TracedCall> addHook = hook -> text.addHook(hook, /* withServices= */ !onlyReadsPtes(hook));
         text.addAbridged(/* nested= */ false, hooks, addHook);
         text.addQueries(step.queries());
         return text.rows;
+    }
+
+    private boolean isWorthShowing(TracedCall hook, @Nullable Divergence failure) {
+        // Hooks that only read PTEs are shown only in a failing step that has left a wrong state. An earlier step
+        // cannot have read a wrong PTE, because the checker compares every PTE after each step.
+        boolean leavesWrongState =
+                isFailingStep && failure != null && !failure.differences().isEmpty();
+        if (onlyReadsPtes(hook) && !leavesWrongState) {
+            return false;
+        }
+        // A hook is missing if it is optional and the design does not implement it.
+        if (hook.isMissing() && !showsMissingHook(hook, failure)) {
+            return false;
+        }
+        return isFailingStep || !isRoutine(hook);
+    }
+
+    /** Whether to show the call of an optional hook that the design does not implement. */
+    private boolean showsMissingHook(TracedCall hook, @Nullable Divergence failure) {
+        boolean isNotification = hook.returnsNothing();
+        if (!isNotification) {
+            return false;
+        }
+        // The call is hidden in the steps before a failure, unless the failure is a leak. The hook that should have
+        // freed the memory may be called long before the leak is found.
+        return isFailingStep || failure == null || DesignEvidence.isLeak(failure);
     }
 
     /** Whether a hook that the design inherits has run none of the design's code, and changed none of its fields. */

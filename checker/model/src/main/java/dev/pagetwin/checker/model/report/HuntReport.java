@@ -31,8 +31,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched) {
     /**
      * The result for one bug.
-     * @param search the result of the search; its counterexample is null if the bug was not found
      *
+     * @param search the result of the search; its counterexample is null if the bug was not found
      * @param fileStatus the status of its counterexample file; empty if none was requested
      * @param nanos the time spent searching and shrinking
      */

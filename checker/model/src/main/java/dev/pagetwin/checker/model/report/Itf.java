@@ -66,20 +66,20 @@ public final class Itf {
         return new Trace(
                 new TraceMeta("ITF", FORMAT, source, status, title),
                 List.of("action", "spec", "impl"),
-                recording.snapshots().stream().map(frame -> state(frame, steps)).toList());
+                recording.snapshots().stream().map(snapshot -> state(snapshot, steps)).toList());
     }
 
-    private static TraceState state(RecordedRun.StepSnapshot frame, List<Counterexample.Step> steps) {
+    private static TraceState state(RecordedRun.StepSnapshot snapshot, List<Counterexample.Step> steps) {
         String action = "boot";
         StepMeta meta = null;
-        // A frame is the recorded state after one step. Step 0 stands for boot.
-        if (frame.step() > 0) {
-            Counterexample.Step step = steps.get(frame.step() - 1);
+        // Step 0 stands for boot.
+        if (snapshot.step() > 0) {
+            Counterexample.Step step = steps.get(snapshot.step() - 1);
             String result = step.result().text();
             action = OpText.of(step.op()) + " = " + result;
             meta = new StepMeta(Ops.kindOf(step.op()).name(), arguments(step.op()), result);
         }
-        return new TraceState(new StateMeta(frame.step(), meta), action, toItf(frame.spec()), toItf(frame.impl()));
+        return new TraceState(new StateMeta(snapshot.step(), meta), action, toItf(snapshot.spec()), toItf(snapshot.impl()));
     }
 
     private static Map<String, String> arguments(Op op) {

@@ -28,13 +28,12 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes one state in words, for the timelines that {@link ObjectTimelines} builds. A timeline, or <em>lane</em>, shows how
- * one object changes from step to step, and a <em>cell</em> is its description in one state. Each object (a process, an
- * address, a page frame, a swap slot and so on) gets a list of attributes, such as
- * {@code ["VMA rw mte", "-> p0 rw tagged", "not pinned"]} for an address. An object's key comes from
- * {@code LaneKind.named}, which takes the name that the timeline shows, and perhaps the object's id. An id prints as
- * its <em>symbol</em>, such as {@code p0} for frame 0. An object always has the same number of attributes in the same
- * order, so two states can be compared attribute by attribute.
+ * Describes each object of one state in words. An object is a process, an address, a page frame, a swap slot and so on.
+ * {@link ObjectTimelines} compares the descriptions of successive states, to show what each step has changed.
+ *
+ * <p>A description is a list of attributes, such as {@code ["VMA rw mte", "-> p0 rw tagged", "not pinned"]} for an
+ * address. An object always has the same attributes in the same order, so two states can be compared attribute by
+ * attribute. An id prints as its <em>symbol</em>, such as {@code p0} for page frame 0.
  *
  * <p>The specification's record of what user space has stored is left out.
  */

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds a timeline, or {@link ObjectTimeline}, for each object that changes during a recorded run. It describes the state after
+ * Builds an {@link ObjectTimeline} for each object that changes during a recorded run. It describes the state after
  * each step in words (see {@link ObjectDescriptions}), and notes each step that changes an object's description.
  * As text, the timeline of a swap slot may read:
  *
@@ -26,11 +26,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </pre>
  */
 public final class ObjectTimelines {
-
     /** The text report shows at most this many timelines. */
     private static final int MAX_TIMELINES_IN_TEXT = 24;
 
-    /** The recorded states, one after each step. A "frame" here is such a state, and not a page frame. */
+    /** The recorded states, one after each step. */
     private final List<RecordedRun.StepSnapshot> snapshots;
 
     private final List<ObjectTimeline> timelines = new ArrayList<>();
@@ -62,13 +61,13 @@ public final class ObjectTimelines {
 
     /** The timelines of all objects that changed. Reference counts are included only on a mismatch. */
     public static List<ObjectTimeline> ofChangedObjects(RecordedRun recording) {
-        ObjectTimelines lanes = new ObjectTimelines(recording);
-        lanes.addTimelines(frame -> describeBothSides(frame, ObjectDescriptions::describeObjects), /* onlyIfSidesDiffer= */ false);
-        lanes.addTimelines(ObjectTimelines::savedTags, /* onlyIfSidesDiffer= */ false);
-        lanes.addTimelines(ObjectTimelines::contpteBlocks, /* onlyIfSidesDiffer= */ false);
-        lanes.timelines.addAll(ContpteTimelines.flushTimeline(recording));
-        lanes.addTimelines(frame -> describeBothSides(frame, ObjectDescriptions::describeCounters), /* onlyIfSidesDiffer= */ true);
-        return List.copyOf(lanes.timelines);
+        ObjectTimelines builder = new ObjectTimelines(recording);
+        builder.addTimelines(ObjectTimelines::commonObjects, /* onlyIfSidesDiffer= */ false);
+        builder.addTimelines(ObjectTimelines::savedTags, /* onlyIfSidesDiffer= */ false);
+        builder.addTimelines(ObjectTimelines::contpteBlocks, /* onlyIfSidesDiffer= */ false);
+        builder.timelines.addAll(ContpteTimelines.flushTimeline(recording));
+        builder.addTimelines(ObjectTimelines::counters, /* onlyIfSidesDiffer= */ true);
+        return List.copyOf(builder.timelines);
     }
 
     /**
@@ -81,24 +80,24 @@ public final class ObjectTimelines {
      *   <li>timelines with a late change.
      * </ol>
      */
-    public static List<ObjectTimeline> mostRelevant(List<ObjectTimeline> lanes, ReportFocus focus, int limit) {
+    public static List<ObjectTimeline> mostRelevant(List<ObjectTimeline> timelines, ReportFocus focus, int limit) {
         // False sorts before true.
-        Comparator<ObjectTimeline> mostRelevantFirst = Comparator.comparing((ObjectTimeline lane) -> !focus.isAbout(lane.symbols()))
-                .thenComparing(lane -> !lane.sidesEverDiffer())
-                .thenComparing(lane -> !lane.kind().isSummary())
-                .thenComparingInt(lane -> -lane.lastChangedAt());
-        Set<ObjectTimeline> kept = lanes.stream().sorted(mostRelevantFirst).limit(limit).collect(Collectors.toSet());
-        return lanes.stream().filter(kept::contains).toList();
+        Comparator<ObjectTimeline> mostRelevantFirst = Comparator.comparing((ObjectTimeline timeline) -> !focus.isAbout(timeline.symbols()))
+                .thenComparing(timeline -> !timeline.sidesEverDiffer())
+                .thenComparing(timeline -> !timeline.kind().isSummary())
+                .thenComparingInt(timeline -> -timeline.lastChangedAt());
+        Set<ObjectTimeline> kept = timelines.stream().sorted(mostRelevantFirst).limit(limit).collect(Collectors.toSet());
+        return timelines.stream().filter(kept::contains).toList();
     }
 
     /** A sentence on the states and timelines that a report leaves out; empty if there are none. */
-    private static String describeOmissions(RecordedRun recording, int hiddenLanes) {
+    private static String describeOmissions(RecordedRun recording, int hiddenTimelines) {
         List<String> parts = new ArrayList<>();
         if (recording.firstStep() > 0) {
             parts.add("the changes before step " + (recording.firstStep() + 1));
         }
-        if (hiddenLanes > 0) {
-            parts.add(Phrases.count(hiddenLanes, "more object") + " that changed");
+        if (hiddenTimelines > 0) {
+            parts.add(Phrases.count(hiddenTimelines, "more object") + " that changed");
         }
         return parts.isEmpty() ? "" : "Left out: " + String.join(", and ", parts) + ".";
     }
@@ -108,19 +107,19 @@ public final class ObjectTimelines {
         List<ObjectTimeline> changed = ofChangedObjects(recording);
         // The focus is the part of a long run that the report shows. Keep only the changes in its steps.
         List<ObjectTimeline> inFocus = changed.stream()
-                .flatMap(lane -> lane.restrictedToSteps(recording.focus().steps()).stream())
+                .flatMap(timeline -> timeline.restrictedToSteps(recording.focus().steps()).stream())
                 .toList();
-        List<ObjectTimeline> lanes = mostRelevant(inFocus, recording.focus(), MAX_TIMELINES_IN_TEXT);
-        int width = lanes.stream().mapToInt(lane -> lane.name().length()).max().orElse(0);
+        List<ObjectTimeline> timelines = mostRelevant(inFocus, recording.focus(), MAX_TIMELINES_IN_TEXT);
+        int width = timelines.stream().mapToInt(timeline -> timeline.name().length()).max().orElse(0);
         List<String> lines = new ArrayList<>();
-        for (ObjectTimeline lane : lanes) {
-            String prefix = "  " + lane.name() + " ".repeat(width - lane.name().length()) + "  ";
-            List<String> changes = lane.changes().stream()
+        for (ObjectTimeline timeline : timelines) {
+            String prefix = "  " + timeline.name() + " ".repeat(width - timeline.name().length()) + "  ";
+            List<String> changes = timeline.changes().stream()
                     .map(change -> change.step() + ": " + change.text())
                     .toList();
             lines.addAll(Wrap.pieces(prefix, changes, "   "));
         }
-        String leftOut = describeOmissions(recording, changed.size() - lanes.size());
+        String leftOut = describeOmissions(recording, changed.size() - timelines.size());
         if (!leftOut.isEmpty()) {
             lines.addAll(Wrap.words("  ", leftOut));
         }
@@ -138,12 +137,12 @@ public final class ObjectTimelines {
         Map<TimelineKind.Key, List<Change>> changesByObject = new LinkedHashMap<>();
         latest.keySet().forEach(object -> changesByObject.put(object, new ArrayList<>()));
         Set<TimelineKind.Key> everDiffering = new HashSet<>();
-        for (RecordedRun.StepSnapshot frame : snapshots.subList(1, snapshots.size())) {
-            view.apply(frame).forEach((object, now) -> {
+        for (RecordedRun.StepSnapshot snapshot : snapshots.subList(1, snapshots.size())) {
+            view.apply(snapshot).forEach((object, now) -> {
                 BothSides before = latest.getOrDefault(object, now);
                 // The first test is only a cheap shortcut for the second.
                 if (!before.equals(now) && !before.attributes().equals(now.attributes())) {
-                    Change change = new Change(frame.step(), before.attributes(), now.attributes());
+                    Change change = new Change(snapshot.step(), before.attributes(), now.attributes());
                     changesByObject
                             .computeIfAbsent(object, key -> new ArrayList<>())
                             .add(change);
@@ -161,24 +160,33 @@ public final class ObjectTimelines {
         });
     }
 
+    /** The objects that specification and implementation both have, such as PTEs, pages and swap slots. */
+    private static Map<TimelineKind.Key, BothSides> commonObjects(RecordedRun.StepSnapshot snapshot) {
+        return describeBothSides(snapshot, ObjectDescriptions::describeObjects);
+    }
+
+    private static Map<TimelineKind.Key, BothSides> counters(RecordedRun.StepSnapshot snapshot) {
+        return describeBothSides(snapshot, ObjectDescriptions::describeCounters);
+    }
+
     private static Map<TimelineKind.Key, BothSides> describeBothSides(
-            RecordedRun.StepSnapshot frame, Function<RecordedRun.Side, Map<TimelineKind.Key, List<String>>> view) {
-        RecordedRun.Side implSide = frame.impl();
-        Map<TimelineKind.Key, List<String>> spec = view.apply(frame.spec());
+            RecordedRun.StepSnapshot snapshot, Function<RecordedRun.Side, Map<TimelineKind.Key, List<String>>> view) {
+        RecordedRun.Side implSide = snapshot.impl();
+        Map<TimelineKind.Key, List<String>> spec = view.apply(snapshot.spec());
         // The implementation's side is not described if it is unreadable, or the same object as the specification's.
         Map<TimelineKind.Key, List<String>> impl =
-                implSide == null || implSide == frame.spec() ? Map.of() : view.apply(implSide);
+                implSide == null || implSide == snapshot.spec() ? Map.of() : view.apply(implSide);
         Map<TimelineKind.Key, BothSides> objects = new LinkedHashMap<>();
-        spec.forEach((lane, attributes) -> objects.put(lane, new BothSides(attributes, impl.get(lane))));
+        spec.forEach((object, attributes) -> objects.put(object, new BothSides(attributes, impl.get(object))));
         return objects;
     }
 
     /** The tags that the implementation has saved for each swap slot. The specification has no such buffers. */
-    private static Map<TimelineKind.Key, BothSides> savedTags(RecordedRun.StepSnapshot frame) {
+    private static Map<TimelineKind.Key, BothSides> savedTags(RecordedRun.StepSnapshot snapshot) {
         Map<TimelineKind.Key, BothSides> objects = new LinkedHashMap<>();
-        List<String> savedTags = frame.implOnly().savedTags();
+        List<String> savedTags = snapshot.implOnly().savedTags();
         for (int slot = 0; slot < savedTags.size(); slot++) {
-            SlotId id = frame.spec().machine().bounds().slotIds().get(slot);
+            SlotId id = snapshot.spec().machine().bounds().slotIds().get(slot);
             String tags = savedTags.get(slot);
             objects.put(
                     TimelineKind.SAVED_TAGS.key(id + " tag buffer", id),
@@ -187,9 +195,9 @@ public final class ObjectTimelines {
         return objects;
     }
 
-    private static Map<TimelineKind.Key, BothSides> contpteBlocks(RecordedRun.StepSnapshot frame) {
+    private static Map<TimelineKind.Key, BothSides> contpteBlocks(RecordedRun.StepSnapshot snapshot) {
         Map<TimelineKind.Key, BothSides> objects = new LinkedHashMap<>();
-        ContpteTimelines.describeBlocks(frame)
+        ContpteTimelines.describeBlocks(snapshot)
                 .forEach((block, bits) -> objects.put(block, new BothSides(List.of(bits), /* impl= */ null)));
         return objects;
     }

@@ -24,14 +24,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A replay of some steps, with all that a report may show of it: the states of specification and implementation, and
- * the calls of a user's design. A search records none of this, so a failure is run once more for its report. A
- * {@link StepSnapshot} is a snapshot after one step, as in a film, and not a page frame.
+ * the calls of a user's design. A search records none of this, so a failure is run once more for its report.
  *
  * @param snapshots the states at boot and after each step; for a large run, only after the last steps
  * @param divergence the failure, or null if the replay passed
  * @param focus the steps and objects that the report shows
- * @param calls the design's hook calls, by step number. For the steps before the first frame, calls are recorded only
- *     if the step is in {@code focus}
+ * @param calls the design's hook calls, by step number. For the steps before the first snapshot, calls are recorded
+ *     only if the step is in {@code focus}
  * @param progressCheckSteps the further steps that show that a user's design gets stuck or leaks after the last step;
  *     otherwise empty
  */
@@ -79,7 +78,7 @@ public record RecordedRun(
 
     /** Runs the operations on the design, up to the first divergence, and records every state. */
     public static RecordedRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        return replay(new TracedTwin(bounds, design, compare), ops, ReportFocus.ofAllSteps(ops.size()), /* firstFrame= */ 0);
+        return replay(new TracedTwin(bounds, design, compare), ops, ReportFocus.ofAllSteps(ops.size()), /* firstRecordedStep= */ 0);
     }
 
     /** The first step whose state is recorded; 0 is boot. */
@@ -102,18 +101,18 @@ public record RecordedRun(
         return new RecordedRun(snapshots, other, focus, calls, progressCheckSteps);
     }
 
-    /** Runs the steps up to the first failure, and keeps the states from step {@code firstFrame} on. */
-    private static RecordedRun replay(TracedTwin traced, List<Op> ops, ReportFocus focus, int firstFrame) {
-        List<StepSnapshot> frames = new ArrayList<>();
+    /** Runs the steps up to the first failure, and keeps the states from step {@code firstRecordedStep} on. */
+    private static RecordedRun replay(TracedTwin traced, List<Op> ops, ReportFocus focus, int firstRecordedStep) {
+        List<StepSnapshot> snapshots = new ArrayList<>();
         Map<Integer, TracedStep> calls = new HashMap<>();
         int step = 0;
         while (step < ops.size() && traced.divergence() == null) {
-            if (step >= firstFrame) {
-                frames.add(captureSnapshot(traced, step));
+            if (step >= firstRecordedStep) {
+                snapshots.add(captureSnapshot(traced, step));
             }
             Op op = ops.get(step);
             step++;
-            boolean isShown = step > firstFrame || focus.steps().contains(step);
+            boolean isShown = step > firstRecordedStep || focus.steps().contains(step);
             CallTracer.Level level = isShown ? CallTracer.Level.DETAILS : CallTracer.Level.NOTHING;
             if (step == ops.size()) {
                 // For the last step, also record the calls by which the checker inspects the design afterwards.
@@ -124,8 +123,8 @@ public record RecordedRun(
                 calls.put(step, stepCalls);
             }
         }
-        frames.add(captureSnapshot(traced, step));
-        return new RecordedRun(List.copyOf(frames), traced.divergence(), focus, calls, traced.repeatProgressCheck());
+        snapshots.add(captureSnapshot(traced, step));
+        return new RecordedRun(List.copyOf(snapshots), traced.divergence(), focus, calls, traced.repeatProgressCheck());
     }
 
     /** Copies the current states. A failed implementation may throw when it is read; that part then stays empty. */
@@ -137,10 +136,10 @@ public record RecordedRun(
                 () -> new Side(twin.implMachine(), twin.implementation().accounting(spec)));
         List<String> savedTags =
                 traced.unlessItThrows(() -> savedTags(twin.implementation().hiddenState(), spec.bounds()));
-        Map<String, Long> words =
+        Map<String, Long> rawPtes =
                 traced.unlessItThrows(() -> twin.implementation().rawPtesByAddress(spec));
         ImplOnlyState implOnly =
-                new ImplOnlyState(savedTags == null ? List.of() : savedTags, words == null ? Map.of() : words);
+                new ImplOnlyState(savedTags == null ? List.of() : savedTags, rawPtes == null ? Map.of() : rawPtes);
         // If both sides are equal, keep the specification's object for both. Successive states of the specification
         // share their unchanged parts, and so need far less memory.
         return new StepSnapshot(

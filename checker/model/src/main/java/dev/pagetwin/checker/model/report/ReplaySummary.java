@@ -12,8 +12,8 @@ import java.util.Map;
  * @param filesAsExpected the number of those that gave the expected result
  * @param unexpectedResults a line for each of the others
  * @param isReproducedByBugId for each seeded bug, whether a file has reproduced it
- * @param ranOnChosenDesign true if the steps ran on the design under test, which must pass them; false if each file ran on its
- *     own seeded bug, which must fail
+ * @param ranOnChosenDesign true if the steps ran on the design under test, which must pass them; false if each file ran
+ *     on its own seeded bug, which must fail
  * @param skippedByReason the number of skipped files, by reason
  */
 public record ReplaySummary(

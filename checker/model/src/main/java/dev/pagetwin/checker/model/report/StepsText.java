@@ -88,14 +88,23 @@ public final class StepsText {
             text.lines.addAll(HookText.lines(indent, later.calls(), focus, cex.divergence(), /* failing= */ false));
         }
         text.addLegend(shown);
-        if (focus.steps().size() < failing) {
-            String others = focus.suspectSymbols().isEmpty() ? "" : ", and the last about " + String.join(", ", focus.suspectSymbols());
-            text.lines.addAll(Wrap.words(
-                    "  ",
-                    "Shown are " + focus.steps().size() + " of " + Phrases.count(failing, "step")
-                            + ": the last of the run" + others + ". The file has them all."));
-        }
+        text.addNoteOnOmittedSteps(focus);
         return text.lines;
+    }
+
+    /** If the run is too long to be shown whole, says how the steps were selected. */
+    private void addNoteOnOmittedSteps(ReportFocus focus) {
+        int shownSteps = focus.steps().size();
+        int stepsOfRun = cex.steps().size();
+        if (shownSteps >= stepsOfRun) {
+            return;
+        }
+        String selection = "the last of the run";
+        if (!focus.suspectSymbols().isEmpty()) {
+            selection += ", and the last about " + String.join(", ", focus.suspectSymbols());
+        }
+        String count = shownSteps + " of " + Phrases.count(stepsOfRun, "step");
+        lines.addAll(Wrap.words("  ", "Shown are " + count + ": " + selection + ". The file has them all."));
     }
 
     /**
@@ -143,9 +152,10 @@ public final class StepsText {
 
     /** The start of a step's line: the mark of the failing step, the number, and the indentation. */
     private String margin(int number) {
-        return (number == cex.steps().size() ? "> " : "  ")
-                + " ".repeat(numberWidth - String.valueOf(number).length()) + number + "  "
-                + (continuesCall(number) ? NESTED : "");
+        String mark = number == cex.steps().size() ? "> " : "  ";
+        String rightAlignedNumber = " ".repeat(numberWidth - String.valueOf(number).length()) + number;
+        String indentation = continuesCall(number) ? NESTED : "";
+        return mark + rightAlignedNumber + "  " + indentation;
     }
 
     /** The step, with its result unless that is a plain success. */
@@ -165,11 +175,11 @@ public final class StepsText {
         Set<Id> used = new HashSet<>();
         shown.forEach(number -> used.addAll(OpText.ids(steps.get(number - 1).op())));
         List<String> clauses = new ArrayList<>();
-        explain(clauses, used, bounds.mmIds(), "a process", "processes");
-        explain(clauses, used, bounds.vaIds(), "a virtual page", "virtual pages");
-        explain(clauses, used, bounds.pfns(), "a page frame", "page frames");
-        explain(clauses, used, bounds.slotIds(), "a swap slot", "swap slots");
-        explain(clauses, used, bounds.offsetIds(), "a page of the shared file", "pages of the shared file");
+        addLegendClause(clauses, used, bounds.mmIds(), "a process", "processes");
+        addLegendClause(clauses, used, bounds.vaIds(), "a virtual page", "virtual pages");
+        addLegendClause(clauses, used, bounds.pfns(), "a page frame", "page frames");
+        addLegendClause(clauses, used, bounds.slotIds(), "a swap slot", "swap slots");
+        addLegendClause(clauses, used, bounds.offsetIds(), "a page of the shared file", "pages of the shared file");
         if (bounds.cont() > 0) {
             clauses.add("a contpte block has " + bounds.cont() + " PTEs");
         }
@@ -185,7 +195,7 @@ public final class StepsText {
     }
 
     /** Adds a clause such as "v0, v1 are virtual pages" if any id of this kind is used. */
-    private static void explain(
+    private static void addLegendClause(
             List<String> clauses, Set<Id> used, List<? extends Id> idsOfKind, String singular, String plural) {
         List<String> symbols =
                 idsOfKind.stream().filter(used::contains).map(Id::symbol).toList();

@@ -163,7 +163,7 @@ class LivenessTest {
         assertThat(result.failingSteps()).isNull();
         assertThat(result.statesWithProgressUndecided()).isPositive();
         ExploreReport report = new ExploreReport(
-                "", List.of(), /* strict= */ false, List.of(result), null, null, List.of(), List.of());
+                "", List.of(), /* requiresEveryOperation= */ false, List.of(result), null, null, List.of(), List.of());
         assertThat(report.verdictSentence()).startsWith("INCONCLUSIVE").contains("the progress check gave up");
     }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 class CheckReportTest {
     private static final ReplaySummary HELD =
-            new ReplaySummary(1, 1, List.of(), Map.of("a-bug", true), /* onTarget= */ false, Map.of());
+            new ReplaySummary(1, 1, List.of(), Map.of("a-bug", true), /* ranOnChosenDesign= */ false, Map.of());
 
     private static CheckReport report(Coverage coverage, ReplaySummary replayed) {
         List<PresetRow> rows = List.of(new PresetRow("tiny-swap", 1, 37, 1_000_000));
@@ -80,7 +80,7 @@ class CheckReportTest {
 
     @Test
     void isIncompleteIfABugHasNoCounterexample() {
-        ReplaySummary replayed = new ReplaySummary(0, 0, List.of(), Map.of("a-bug", false), /* onTarget= */ false, Map.of());
+        ReplaySummary replayed = new ReplaySummary(0, 0, List.of(), Map.of("a-bug", false), /* ranOnChosenDesign= */ false, Map.of());
         assertThat(report(everything(), replayed).verdictSentence())
                 .isEqualTo("INCONCLUSIVE: bugs without a counterexample: a-bug");
     }
@@ -88,7 +88,7 @@ class CheckReportTest {
     @Test
     void failsIfACounterexampleDoesNotReproduce() {
         ReplaySummary replayed =
-                new ReplaySummary(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), /* onTarget= */ false, Map.of());
+                new ReplaySummary(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), /* ranOnChosenDesign= */ false, Map.of());
         CheckReport report = report(everything(), replayed);
         assertThat(report.verdictSentence()).isEqualTo("FAIL: 1 counterexample does not reproduce");
         assertThat(Json.of(CheckJson.of(report)).toString()).contains("a.cex: wrong");

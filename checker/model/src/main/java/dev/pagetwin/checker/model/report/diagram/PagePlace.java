@@ -15,7 +15,7 @@ public record PagePlace(@Nullable Pfn frame, @Nullable SlotId slot) {
     /** Follows the PTE or the shmem file, and then the swap cache. */
     public static PagePlace of(Machine m, MmId mm, Va va) {
         if (!m.alive(mm)) {
-            return new PagePlace(null, null);
+            return new PagePlace(/* frame= */ null, /* slot= */ null);
         }
         Pfn frame = m.mm(mm).page(va);
         SlotId slot = m.mm(mm).ptes().get(va) instanceof Pte.Swap entry ? entry.slot() : null;

@@ -75,25 +75,20 @@ public final class Projection {
 
     /** Projects the state after one step of a run onto every diagram. */
     public static Projection of(RecordedRun run, int step) {
-        // A RecordedRun.Frame is the snapshot after one step, and not a page frame.
-        RecordedRun.StepSnapshot frame = run.snapshots().get(step);
-        Machine m = frame.spec().machine();
+        RecordedRun.StepSnapshot snapshot = run.snapshots().get(step);
+        Machine m = snapshot.spec().machine();
         boolean hasContpte = m.bounds().cont() > 0;
-        return hasContpte ? of(m, rawPtesOf(frame)) : of(m);
-    }
-
-    /** The bits of each PTE, which only the implementation has. */
-    private static Map<String, Long> rawPtesOf(RecordedRun.StepSnapshot frame) {
-        return frame.implOnly().rawPtes();
+        return hasContpte ? of(m, snapshot.implOnly().rawPtes()) : of(m);
     }
 
     /** Whether the implementation has set {@code PTE_CONT} in some, but not all, PTEs of an address's contpte block. */
-    public static boolean hasMixedContBits(RecordedRun.StepSnapshot frame, MmId mm, Va va) {
-        int blockPtes = frame.spec().machine().bounds().cont();
+    public static boolean hasMixedContBits(RecordedRun.StepSnapshot snapshot, MmId mm, Va va) {
+        int blockPtes = snapshot.spec().machine().bounds().cont();
         // The size of a block is a power of two, so this rounds down to the start of the block.
         int first = va.index() & -blockPtes;
+        Map<String, Long> rawPtes = snapshot.implOnly().rawPtes();
         long ptesWithCont = IntStream.range(first, first + blockPtes)
-                .mapToLong(index -> rawPtesOf(frame).getOrDefault(mm + " v" + index, PteCodec.NONE))
+                .mapToLong(index -> rawPtes.getOrDefault(mm + " v" + index, PteCodec.NONE))
                 .filter(PteCodec::isCont)
                 .count();
         return ptesWithCont > 0 && ptesWithCont < blockPtes;

@@ -154,7 +154,6 @@ final class CexPageSteps {
      * indents. If a step of another call came in between, the resuming step also gets the name of its call.
      */
     private void groupByCall() {
-        // A frame of the recording holds the states after one step.
         Bounds bounds = recording.snapshots().get(0).spec().machine().bounds();
         // For each step, the index of the first step of its call.
         List<Integer> firstSteps = StepGroups.groupByCall(bounds, ops).firstSteps();

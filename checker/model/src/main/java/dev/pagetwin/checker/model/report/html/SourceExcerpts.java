@@ -20,9 +20,9 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Supplies the source pane of a {@link CexPage}. The page passes each of its texts through {@link #splitIntoLinks}, which turns
- * every <em>place</em> in it, such as {@code BySlot.java:21}, into a link. In the end, {@link #readExcerpts} finds the files
- * and returns the lines around those places.
+ * Supplies the source pane of a {@link CexPage}. The page passes each of its texts through {@link #splitIntoLinks},
+ * which turns every <em>place</em> in it, such as {@code BySlot.java:21}, into a link. In the end,
+ * {@link #readExcerpts} finds the files and returns the lines around those places.
  */
 final class SourceExcerpts {
     /** A Java file, perhaps with directories (group 1), and perhaps a line (group 2). */

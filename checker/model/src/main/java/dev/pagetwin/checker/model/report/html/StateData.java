@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.model.report.html;
 
 import dev.pagetwin.checker.model.report.ObjectTimeline;
-import dev.pagetwin.checker.model.report.TimelineKind;
 import dev.pagetwin.checker.model.report.ObjectTimelines;
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.TimelineKind;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -40,32 +40,32 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
         List<ObjectTimeline> shown = ObjectTimelines.mostRelevant(changed, recording.focus(), MAX_OBJECTS);
         Set<ObjectTimeline> kept = new HashSet<>(shown);
         Map<Integer, Integer> leftOut = new TreeMap<>();
-        for (ObjectTimeline lane : changed) {
-            if (!kept.contains(lane)) {
-                lane.changes().forEach(change -> leftOut.merge(change.step(), 1, Integer::sum));
+        for (ObjectTimeline object : changed) {
+            if (!kept.contains(object)) {
+                object.changes().forEach(change -> leftOut.merge(change.step(), 1, Integer::sum));
             }
         }
         // A timeline that sums up many pages comes first. A call in progress matters least, and comes last.
         Comparator<ObjectTimeline> displayOrder = Comparator.comparing(
-                        (ObjectTimeline lane) -> !lane.kind().isSummary())
-                .thenComparing(lane -> lane.kind() == TimelineKind.CALL);
+                        (ObjectTimeline object) -> !object.kind().isSummary())
+                .thenComparing(object -> object.kind() == TimelineKind.CALL);
         List<Timeline> timelines = shown.stream()
                 .sorted(displayOrder)
-                .map(lane -> timeline(lane, recording))
+                .map(object -> timeline(object, recording))
                 .toList();
         boolean isReadable = recording.snapshotAfter(recording.lastStep()).impl() != null;
         return new StateData(recording.firstStep(), recording.lastStep(), isReadable, timelines, leftOut);
     }
 
-    private static Timeline timeline(ObjectTimeline lane, RecordedRun recording) {
+    private static Timeline timeline(ObjectTimeline object, RecordedRun recording) {
         Map<Integer, List<Object>> values = new TreeMap<>();
-        values.put(recording.firstStep(), attributes(lane.changes().get(0).before()));
-        lane.changes().forEach(change -> values.put(change.step(), attributes(change.after())));
+        values.put(recording.firstStep(), attributes(object.changes().get(0).before()));
+        object.changes().forEach(change -> values.put(change.step(), attributes(change.after())));
         return new Timeline(
-                lane.name(),
-                lane.kind().words(),
-                lane.kind() == TimelineKind.TLB,
-                recording.focus().isAbout(lane.symbols()),
+                object.name(),
+                object.kind().words(),
+                object.kind() == TimelineKind.TLB,
+                recording.focus().isAbout(object.symbols()),
                 values);
     }
 

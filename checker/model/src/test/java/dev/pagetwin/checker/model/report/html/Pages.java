@@ -15,8 +15,8 @@ import dev.pagetwin.checker.model.report.ReplaySummary;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.spec.Result;
@@ -97,7 +97,7 @@ public final class Pages {
                 "mte",
                 0,
                 "0 steps",
-                new ReplaySummary(0, 0, List.of(), Map.of(), /* onTarget= */ false, Map.of()),
+                new ReplaySummary(0, 0, List.of(), Map.of(), /* ranOnChosenDesign= */ false, Map.of()),
                 "none",
                 "nothing",
                 null,
