@@ -221,8 +221,8 @@ final class OldSpellings {
             return false;
         }
         try {
-            Path file = CexFiles.named(Path.of(operands.get(0)));
-            return Files.isRegularFile(file) && CexFiles.input(file).hasSystemCalls();
+            Path file = CexFiles.resolveArgument(Path.of(operands.get(0)));
+            return Files.isRegularFile(file) && CexFiles.readUnparsed(file).hasSystemCalls();
         } catch (BadInput | InvalidPathException e) {
             // The command itself will report the bad file when it runs.
             return false;

@@ -63,7 +63,7 @@ final class ReplayCommand extends Command {
     /** @throws BadInput if the options conflict, the design cannot be loaded, or the only file cannot be run */
     @Override
     public Integer call() {
-        List<Path> inputs = CexFiles.files(files);
+        List<Path> inputs = CexFiles.expandToFiles(files);
         if (inputs.size() == 1) {
             rejectMissing(inputs.get(0));
         }

@@ -52,7 +52,7 @@ final class ShowCommand extends Command {
                     this, designs.loadIfSelected(), selected -> ServedModel.openFile(file, selected, comparison.of(selected)));
         }
         Path given = ShowOptions.required(file);
-        CexFiles.Input input = CexFiles.input(given);
+        CexFiles.Input input = CexFiles.readUnparsed(given);
         StepShow steps = outputs.of(this);
         if (!steps.usesDesign(input)) {
             rejectOptions("with --json or --quiet, which do not run the steps", "--design", "--classpath", "--strict");

@@ -112,9 +112,9 @@ public final class StepShow {
         if (isStepFile) {
             showStepFile(input, name, selected == null ? Designs.reference() : selected, compare);
         } else if (json && !writesFiles()) {
-            command.printJson(CexJson.of(input.steps().counterexample()));
+            command.printJson(CexJson.of(input.parseSteps().counterexample()));
         } else {
-            CexFile cexFile = input.steps();
+            CexFile cexFile = input.parseSteps();
             // Refuse --strict, since a counterexample records its own mode of comparison.
             command.rejectOptions("in show, since the file says how it was judged", "--strict");
             // Null if the user has chosen no design, and the file names a design that is not available.
@@ -196,7 +196,7 @@ public final class StepShow {
         Counterexample cex = file.counterexample();
         // With --itf, reject a run that is too large to export. check throws unless the problem is null.
         String sizeProblem = itf == null ? null : ReplayCost.tooLargeToExport(cex);
-        CexFiles.check(file, sizeProblem);
+        CexFiles.rejectIfProblem(file, sizeProblem);
         // Without the design, only the specification is replayed, and the failure is taken from the file.
         RecordedRun recording = design == null ? FailureResults.recordOnReference(cex) : RecordedRun.of(cex, design);
         if (design != null) {

@@ -29,7 +29,7 @@ class BlessTest {
     void hunt() {
         System.setProperty(ROOT, root.toString());
         assertThat(bless(1)).isEqualTo("written");
-        file = CexFiles.below(root).get(0);
+        file = CexFiles.listFilesBelow(root).get(0);
         assertThat(root.relativize(file)).isEqualTo(Path.of("counterexamples", "mte", "access", BUG + ".cex"));
     }
 

@@ -254,7 +254,7 @@ class CommandsTest {
 
     @Test
     void showFitsItsWidth() throws IOException {
-        for (Path file : CexFiles.files(List.of(Counterexamples.directory()))) {
+        for (Path file : CexFiles.expandToFiles(List.of(Counterexamples.directory()))) {
             CliRun result = CliRun.of("show", file);
             assertThat(result.code()).as("%s", file).isEqualTo(ExitCode.PASS);
 

@@ -256,7 +256,7 @@ class DesignErrorsTest {
                     "--design=Own",
                     "--classpath",
                     temp,
-                    CexFiles.below(temp).get(0));
+                    CexFiles.listFilesBelow(temp).get(0));
             System.out.print("not the design");
         } finally {
             System.setOut(originalOut);

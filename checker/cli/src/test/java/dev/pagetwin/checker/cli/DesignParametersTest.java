@@ -85,7 +85,7 @@ class DesignParametersTest {
         ClassLoader loader = new URLClassLoader(new URL[] {temp.toUri().toURL()}, Leaking.class.getClassLoader());
         pool = loader.loadClass("example.Pool").asSubclass(DesignHooks.class);
         failure = Jqwik.run(Leaking.class, "randomRunsAgree", temp).failure();
-        file = CexFiles.below(temp).get(0);
+        file = CexFiles.listFilesBelow(temp).get(0);
     }
 
     private static CliRun run(String command, String parameters) {

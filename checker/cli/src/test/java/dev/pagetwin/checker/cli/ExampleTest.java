@@ -116,7 +116,7 @@ class ExampleTest {
                 temp.resolve("leak.steps"),
                 "profile device=sync slotcache=off\nmmap mte=yes\nfault\nreclaim.add-to-swap\nreclaim.unmap\nlazy-free.mark\nreclaim.writeback\n");
         CliRun run = CliRun.of("replay", steps, "--design", "example.ByAddress", "--classpath", classes, "--out", temp);
-        Path file = CexFiles.below(temp).get(0);
+        Path file = CexFiles.listFilesBelow(temp).get(0);
         assertThat(List.of(run, CliRun.of("replay", file, "--design", "example.ByAddress", "--classpath", classes)))
                 .allSatisfy(report -> assertThat(report.words())
                         .containsOnlyOnce("step 6 breaks")
@@ -248,7 +248,7 @@ class ExampleTest {
             Path out = temp.resolve(command);
             CliRun found = CliRun.of(command, name, classpath, "--preset", preset, "--out", out);
             assertThat(found.code()).as("%s", found).isEqualTo(ExitCode.FAIL);
-            Path file = CexFiles.below(out).get(0);
+            Path file = CexFiles.listFilesBelow(out).get(0);
             CliRun replayed = CliRun.of("replay", name, classpath, file);
             assertThat(replayed.code()).isEqualTo(ExitCode.FAIL);
             assertThat(replayed.out()).contains(promise);
@@ -275,7 +275,7 @@ class ExampleTest {
         assertThat(found.code()).as("%s", found).isEqualTo(ExitCode.FAIL);
 
         CliRun replayed = CliRun.of(
-                "replay", name, "--classpath", temp, CexFiles.below(temp).get(0));
+                "replay", name, "--classpath", temp, CexFiles.listFilesBelow(temp).get(0));
         assertThat(replayed.code()).isEqualTo(ExitCode.FAIL);
         assertThat(replayed.out()).contains(promise);
     }

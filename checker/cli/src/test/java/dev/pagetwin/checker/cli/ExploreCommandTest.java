@@ -128,7 +128,7 @@ class ExploreCommandTest {
         String design = ForgetfulDesign.class.getName();
         CliRun result = CliRun.of("explore", "--design", design, "--preset", "fork+swapoff", "--out", temp, "--quiet");
         assertThat(result.code()).as(result.toString()).isEqualTo(ExitCode.FAIL);
-        Path file = CexFiles.below(temp).get(0);
+        Path file = CexFiles.listFilesBelow(temp).get(0);
         assertThat(file.getFileName().toString()).matches("forgetful-design-[a-z-]+-\\p{XDigit}{8}\\.cex");
         assertThat(CliRun.of("replay", file, "--design", design).code()).isEqualTo(ExitCode.FAIL);
     }

@@ -119,7 +119,7 @@ class ReferenceBugTest {
         breakPath("swap", "Unuse", "[\\w.]+\\.swapRestore\\(.*", "");
         assertThat(withBrokenReference("check", "--design=mte", "--out=" + temp).code())
                 .isEqualTo(ExitCode.FAIL);
-        String file = CexFiles.below(temp).get(0).toString();
+        String file = CexFiles.listFilesBelow(temp).get(0).toString();
 
         assertThat(withBrokenReference("replay", file).code()).isEqualTo(ExitCode.FAIL);
         assertThat(withBrokenReference("replay", file, "--design=mte-slab").words())
@@ -158,7 +158,7 @@ class ReferenceBugTest {
         breakPath("vma", "Zap", "k\\.arch\\.zapPte\\(.*", "");
         CliRun found = withBrokenReference("check", "--design=" + TrackingHooks.class.getName(), "--out=" + temp);
         assertThat(found.out()).contains("impl/path/vma/Zap.java", "copy it to counterexamples/fixed");
-        String file = CexFiles.below(temp).get(0).toString();
+        String file = CexFiles.listFilesBelow(temp).get(0).toString();
 
         assertThat(withBrokenReference("replay", file).code()).isEqualTo(ExitCode.FAIL);
         assertThat(CliRun.of("replay", file).words()).endsWith("PASS: 1 test passed");
@@ -262,7 +262,7 @@ class ReferenceBugTest {
     private String assertFailsWithAFile(CliRun run, String... texts) {
         assertThat(run.code()).as("%s", run).isEqualTo(ExitCode.FAIL);
         assertThat(run.words()).contains(texts);
-        List<Path> files = CexFiles.below(temp);
+        List<Path> files = CexFiles.listFilesBelow(temp);
         assertThat(files).hasSize(1);
         assertThat(run.words()).contains(files.get(0).getFileName().toString());
         return files.get(0).toString();

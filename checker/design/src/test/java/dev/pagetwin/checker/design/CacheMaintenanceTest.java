@@ -38,7 +38,7 @@ class CacheMaintenanceTest {
                 ExplorationSettings.wholePreset(PRESET, design, /* symmetry= */ true).withCompare(Compare.REFINEMENT), Options.defaults());
     }
 
-    private static RandomSearch.Found search(Design design, int steps) {
+    private static RandomSearch.FailingRun search(Design design, int steps) {
         RunSchedule schedule = new RunSchedule(design, Compare.REFINEMENT, List.of(PRESET), List.of());
         return new RandomSearch(schedule, BatchWorkers.threads(1)).run(1, Limit.ofSteps(steps), Progress.NONE);
     }

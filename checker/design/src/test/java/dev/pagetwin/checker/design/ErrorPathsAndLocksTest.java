@@ -40,7 +40,7 @@ class ErrorPathsAndLocksTest {
         return UserDesign.of(Class.forName("outside.ErrorPathDesigns$" + name));
     }
 
-    private static RandomSearch.Found search(Design design, int steps) {
+    private static RandomSearch.FailingRun search(Design design, int steps) {
         RunSchedule schedule = new RunSchedule(design, Compare.REFINEMENT, Presets.forRandomTests(), List.of());
         return new RandomSearch(schedule, BatchWorkers.threads(1)).run(0, Limit.ofSteps(steps), Progress.NONE);
     }
@@ -92,7 +92,7 @@ class ErrorPathsAndLocksTest {
     @Test
     @Tag("slow")
     void lastingPressureEmptiesAReserve() throws Exception {
-        RandomSearch.Found found = search(design("EmptyReserve"), 300_000);
+        RandomSearch.FailingRun found = search(design("EmptyReserve"), 300_000);
         assertThat(found.divergence().broken()).contains("NoLostTags");
         assertThat(Run.of(found.preset().bounds(), design("HonestReserve"), Compare.REFINEMENT, found.ops())
                         .divergence())

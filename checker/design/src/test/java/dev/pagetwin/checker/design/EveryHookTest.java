@@ -78,7 +78,7 @@ class EveryHookTest {
         RunSchedule schedule =
                 new RunSchedule(user, Compare.REFINEMENT, Presets.forRandomTests(), SeededBugRun.committed());
         for (int number = 0; number < RUNS && !gapsOf(kindsOf(type)).isEmpty(); number++) {
-            PlannedRun planned = schedule.run(number, number);
+            PlannedRun planned = schedule.planRun(number, number);
             Bounds bounds = planned.preset().bounds();
             DesignHooks hooks = recording(type.getConstructor().newInstance());
             if (hooks instanceof ArchHooks tags) {

@@ -58,7 +58,7 @@ class HardwareTest {
         return UserDesign.of(Class.forName("outside.RaceDesigns$" + name));
     }
 
-    private static RandomSearch.Found search(Design design, List<Preset> presets, int steps) {
+    private static RandomSearch.FailingRun search(Design design, List<Preset> presets, int steps) {
         RunSchedule schedule = new RunSchedule(design, Compare.REFINEMENT, presets, List.of());
         return new RandomSearch(schedule, BatchWorkers.threads(1)).run(1, Limit.ofSteps(steps), Progress.NONE);
     }

@@ -29,7 +29,7 @@ class LeakVerdictTest {
         return UserDesign.of(Class.forName(name.contains("$") ? "outside." + name : "outside.StoreDesigns$" + name));
     }
 
-    private static RandomSearch.Found search(Design design) {
+    private static RandomSearch.FailingRun search(Design design) {
         RunSchedule schedule =
                 new RunSchedule(design, Compare.REFINEMENT, Presets.forRandomTests(), SeededBugRun.committed());
         return new RandomSearch(schedule, BatchWorkers.threads(1)).run(1, Limit.ofSteps(10_000), Progress.NONE);

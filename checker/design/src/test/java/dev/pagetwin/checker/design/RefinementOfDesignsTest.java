@@ -60,7 +60,7 @@ class RefinementOfDesignsTest {
     }
 
     private static Divergence search(Design design, String preset, Compare compare, int steps) {
-        RandomSearch.Found found =
+        RandomSearch.FailingRun found =
                 searchOf(design, Presets.get(preset), compare).run(1, Limit.ofSteps(steps), Progress.NONE);
         return found == null ? null : found.divergence();
     }
@@ -178,7 +178,7 @@ class RefinementOfDesignsTest {
         Set<String> failingPaths = new LinkedHashSet<>();
         for (Preset preset : DesignPresets.supportedBy(Presets.forRandomTests(), design)) {
             RandomSearch search = searchOf(design, preset, Compare.REFINEMENT);
-            RandomSearch.Found found = search.run(1, Limit.ofSteps(2_000), Progress.NONE);
+            RandomSearch.FailingRun found = search.run(1, Limit.ofSteps(2_000), Progress.NONE);
             if (found != null) {
                 Op last = found.ops().get(found.ops().size() - 1);
                 failingPaths.add(Ops.kindOf(last).path());

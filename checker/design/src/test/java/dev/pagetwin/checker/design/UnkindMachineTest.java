@@ -39,10 +39,10 @@ class UnkindMachineTest {
 
     private static Stream<PlannedRun> runs(Design design, List<SeededBugRun> bugRuns, long seed) {
         RunSchedule schedule = new RunSchedule(design, Compare.REFINEMENT, Presets.forRandomTests(), bugRuns);
-        return IntStream.range(0, FIRST_LAP).mapToObj(number -> schedule.run(number, seed * FIRST_LAP + number));
+        return IntStream.range(0, FIRST_LAP).mapToObj(number -> schedule.planRun(number, seed * FIRST_LAP + number));
     }
 
-    private static Optional<RandomSearch.Found> firstFailure(Stream<PlannedRun> runs) {
+    private static Optional<RandomSearch.FailingRun> firstFailure(Stream<PlannedRun> runs) {
         return runs.map(PlannedRun::execute).filter(Objects::nonNull).findFirst();
     }
 
@@ -129,7 +129,7 @@ class UnkindMachineTest {
     @Tag("nightly")
     void aFailureOfManyRoundsShrinksToAFewSteps(long seed, int mostSteps) throws Exception {
         Design design = design("TrustsEvictedBlocks");
-        RandomSearch.Found found = runs(design, List.of(), seed)
+        RandomSearch.FailingRun found = runs(design, List.of(), seed)
                 .filter(run -> run.origin() == PlannedRun.Origin.STRESS)
                 .map(PlannedRun::execute)
                 .filter(failure -> failure != null && failure.ops().size() > 600)
@@ -145,7 +145,7 @@ class UnkindMachineTest {
     @Test
     void aBusyLockIsAnArgumentOfOneStepInTheFile() throws Exception {
         Design design = design("GivesUpFree");
-        RandomSearch.Found found = firstFailure(runs(design, List.of(), 1)).orElseThrow();
+        RandomSearch.FailingRun found = firstFailure(runs(design, List.of(), 1)).orElseThrow();
         String text = Counterexamples.print(new RandomFailureShrinker(0, Stop.NEVER).shrink(design, Compare.REFINEMENT, found));
 
         assertThat(text).containsOnlyOnce("race=lock:1");

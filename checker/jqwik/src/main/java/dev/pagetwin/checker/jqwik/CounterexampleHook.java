@@ -143,7 +143,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
                 return notReproduced(error);
             }
             Heartbeat progress = Heartbeat.afterFailure("minimising the failure of " + name);
-            RandomSearch.Found found = new RandomSearch.Found(setup.preset(), error.ops, error.divergence);
+            RandomSearch.FailingRun found = new RandomSearch.FailingRun(setup.preset(), error.ops, error.divergence);
             // The minimiser may use the operations that the test allows, and also any step of the failing run. The
             // user's own actions may have taken steps that the test's restrictions forbid.
             Predicate<Op> allowed = setup.allowed().or(Set.copyOf(error.ops)::contains);

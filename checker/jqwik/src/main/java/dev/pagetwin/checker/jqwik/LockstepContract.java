@@ -147,11 +147,11 @@ public abstract class LockstepContract {
         TestSetup setup = new TestSetup(chains().leavingCoverageToSearch());
         RunSchedule schedule = setup.searchSchedule();
         // The first runs of a schedule replay the counterexamples. replays() is their number.
-        if (schedule.replays() == 0) {
+        if (schedule.replayCount() == 0) {
             printNothingToRun("seededBugsAreAbsent", "presets were named");
             return;
         }
-        setup.searchExecutor().execute("seededBugsAreAbsent", planRuns(schedule, schedule.replays(), /* seed= */ 0));
+        setup.searchExecutor().execute("seededBugsAreAbsent", planRuns(schedule, schedule.replayCount(), /* seed= */ 0));
     }
 
     /**
@@ -180,7 +180,7 @@ public abstract class LockstepContract {
     /** The first {@code count} runs of the schedule. Each run gets its own seed, derived from the given seed. */
     private static List<PlannedRun> planRuns(RunSchedule schedule, int count, long seed) {
         return IntStream.range(0, count)
-                .mapToObj(number -> schedule.run(number, RunBatch.seedOfRun(seed, number)))
+                .mapToObj(number -> schedule.planRun(number, RunBatch.seedOfRun(seed, number)))
                 .toList();
     }
 

@@ -89,7 +89,7 @@ final class MmArbitraries {
     /** Adds a group of operations of one kind, unless it is empty. Its weight is the kind's weight times the factor. */
     private void addGroup(int factor, List<Op> ops) {
         if (!ops.isEmpty()) {
-            weightedGroups.add(Tuple.of(factor * Weights.of(Ops.kindOf(ops.get(0))), ops));
+            weightedGroups.add(Tuple.of(factor * Weights.defaultWeight(Ops.kindOf(ops.get(0))), ops));
         }
     }
 

@@ -53,7 +53,7 @@ record SearchRunExecutor(Predicate<Op> allowed, int maxSteps, Path reports) {
         LiveRun run = new LiveRun(planned.boot(statistics.recordRunStart("run", planned.design(), planned.preset())))
                 .restrictedTo(allowed)
                 .limitedTo(Math.min(maxSteps, planned.maxSteps()));
-        RandomSearch.Found found = planned.execute(run);
+        RandomSearch.FailingRun found = planned.execute(run);
         if (found != null) {
             ChainSetup setup =
                     new ChainSetup(planned.design(), found.preset(), planned.compare(), allowed, reports);

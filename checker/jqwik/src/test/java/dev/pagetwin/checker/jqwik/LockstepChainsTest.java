@@ -123,7 +123,7 @@ class LockstepChainsTest {
     }
 
     private Path file() {
-        List<Path> files = CexFiles.below(temp.resolve("out"));
+        List<Path> files = CexFiles.listFilesBelow(temp.resolve("out"));
         assertThat(files).hasSize(1);
         return files.get(0);
     }
@@ -153,7 +153,7 @@ class LockstepChainsTest {
         assertThat(first).hasFileName(Counterexamples.load(first).id() + Counterexamples.EXTENSION);
         SeededBug other = SeededBugs.named("fork-keeps-write");
         run(LockstepChains.of(other, other.preset()));
-        assertThat(CexFiles.below(temp.resolve("out"))).hasSize(2).contains(first);
+        assertThat(CexFiles.listFilesBelow(temp.resolve("out"))).hasSize(2).contains(first);
     }
 
     @Test

@@ -120,7 +120,7 @@ class ReferenceSearchTest {
         Path directory = Counterexamples.directory().resolve("fixed");
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", FailureReport.DEFAULT_DIRECTORY);
         RunResult result =
-                check.run(context -> new FileCheck(null, Compare.STATE, context).run(CexFiles.below(directory)));
+                check.run(context -> new FileCheck(null, Compare.STATE, context).run(CexFiles.listFilesBelow(directory)));
 
         assertThat(result.tests())
                 .filteredOn(TestResult::isSkipped)

@@ -88,11 +88,11 @@ class ShrinkingHookTest {
 
     private static void diverge(Twin twin) {
         LiveRun run = new LiveRun(twin);
-        BUG.committed().ops().forEach(run::take);
+        BUG.committedCounterexample().ops().forEach(run::take);
     }
 
     private static void divergeOtherwise(Twin twin) {
-        Op mmap = BUG.committed().ops().get(0);
+        Op mmap = BUG.committedCounterexample().ops().get(0);
         twin.implementation().run(mmap);
         twin.step(mmap);
     }
@@ -134,14 +134,14 @@ class ShrinkingHookTest {
     @EnumSource
     void aDivergenceDoesNotBecomeAnother(Wrapper wrapper) {
         assertThat(failure(wrapper, ShrinkingHookTest::diverge, ShrinkingHookTest::divergeOtherwise))
-                .contains("breaks " + BUG.committed().divergence().broken().get(0));
+                .contains("breaks " + BUG.committedCounterexample().divergence().broken().get(0));
     }
 
     @ParameterizedTest
     @EnumSource
     void aDivergenceDoesNotBecomeAFailureOfTheUsersCode(Wrapper wrapper) {
         assertThat(failure(wrapper, ShrinkingHookTest::diverge, ShrinkingHookTest::failOtherwise))
-                .contains("breaks " + BUG.committed().divergence().broken().get(0));
+                .contains("breaks " + BUG.committedCounterexample().divergence().broken().get(0));
     }
 
     @ParameterizedTest

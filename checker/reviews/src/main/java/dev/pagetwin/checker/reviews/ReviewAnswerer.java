@@ -131,7 +131,7 @@ public final class ReviewAnswerer {
      */
     private static @Nullable SeededBug bugToFind(Review review, Concern concern, Design design) {
         SeededBug bug = concern.bug();
-        return bug == null || design.equals(review.postedSeries()) ? bug : bug.of(design);
+        return bug == null || design.equals(review.postedSeries()) ? bug : bug.withDesign(design);
     }
 
     /** Replays the bug's committed counterexample, and searches only if that does not show it. */
@@ -146,13 +146,13 @@ public final class ReviewAnswerer {
      */
     private @Nullable Answer replay(SeededBug bug) {
         // An interrupted review replays nothing. The search that follows then reports the interruption.
-        Counterexample committed = isCancelled() ? null : bug.committed();
+        Counterexample committed = isCancelled() ? null : bug.committedCounterexample();
         if (committed == null) {
             return null;
         }
         Run run = Run.of(committed.bounds(), bug.design(), committed.compare(), committed.ops());
         Divergence divergence = run.divergence();
-        if (divergence == null || !bug.shownBy(divergence)) {
+        if (divergence == null || !bug.isShownBy(divergence)) {
             return null;
         }
         Counterexample failure = committed;
@@ -185,7 +185,7 @@ public final class ReviewAnswerer {
         }
         ExplorationSettings forThisBugOnly = searchParameters(bug.design(), bug.preset())
                 .withCompare(bug.compare())
-                .onlyMatching(bug::shownBy);
+                .onlyMatching(bug::isShownBy);
         return searchExhaustively(forThisBugOnly, bug);
     }
 

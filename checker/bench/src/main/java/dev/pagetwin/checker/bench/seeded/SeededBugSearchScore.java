@@ -48,7 +48,7 @@ public final class SeededBugSearchScore {
         bugRuns.remove(SeededBugs.ALL.indexOf(bug));
         RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.forRandomTests(), bugRuns);
         RandomSearch search = new RandomSearch(schedule, BatchWorkers.threads(1));
-        RandomSearch.Found failure = search.run(seed, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE);
+        RandomSearch.FailingRun failure = search.run(seed, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE);
         String presetName = failure == null ? "-" : failure.preset().name();
         System.out.println(bug.id() + "\t" + presetName + "\t" + search.coverage().steps());
         return failure != null;

@@ -54,7 +54,7 @@ public final class ShrinkOptions {
         if (out == null && file.toString().equals("-")) {
             throw new BadInput("shrink: --out is required when the input is stdin");
         }
-        return CexFiles.named(file);
+        return CexFiles.resolveArgument(file);
     }
 
     /**

@@ -66,7 +66,7 @@ public record ServedModel(
             Bounds bounds = ServedMachineSizes.defaultMachineFor(design);
             return new ServedModel(design, /* bug= */ null, compare, bounds, List.of()).validated();
         }
-        CexFiles.Input input = CexFiles.input(file);
+        CexFiles.Input input = CexFiles.readUnparsed(file);
         requireModelSteps(input);
         boolean isStepFile = StepFileRunner.isStepFile(input);
         if (isStepFile) {
@@ -108,7 +108,7 @@ public record ServedModel(
 
     /** Opens a counterexample on the design that the user has selected, or else on the design that the file names. */
     private static ServedModel openCounterexample(CexFiles.Input input, @Nullable Design selected, Compare compare) {
-        Counterexample cex = input.steps().counterexample();
+        Counterexample cex = input.parseSteps().counterexample();
         if (selected != null) {
             // Refuse the counterexample's own design with other parameters, since it might pass for that reason alone.
             DesignField.requireSameParameters(cex, selected);

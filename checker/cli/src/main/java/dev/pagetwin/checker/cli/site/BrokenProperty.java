@@ -68,7 +68,7 @@ record BrokenProperty(String name, String sentence, Counterexample cex) {
         Path directory =
                 System.getProperty("pagetwin.root") == null ? Counterexamples.bundled() : Counterexamples.directory();
         Map<String, Counterexample> files = new TreeMap<>();
-        for (Path file : CexFiles.below(directory)) {
+        for (Path file : CexFiles.listFilesBelow(directory)) {
             String name = directory.relativize(file).toString();
             if (!name.startsWith("syscalls/")
                     && SeededBugs.named(Directories.name(file).replace(Counterexamples.EXTENSION, "")) != null) {

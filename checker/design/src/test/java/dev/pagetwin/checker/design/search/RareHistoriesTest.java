@@ -43,7 +43,7 @@ class RareHistoriesTest {
 
     private static Stream<PlannedRun> runs(RunSchedule schedule, long seed, int count, Origin... origins) {
         return LongStream.range(0, count)
-                .mapToObj(number -> schedule.run(number, RunBatch.seedOfRun(seed, number)))
+                .mapToObj(number -> schedule.planRun(number, RunBatch.seedOfRun(seed, number)))
                 .filter(run -> List.of(origins).contains(run.origin()));
     }
 
@@ -53,7 +53,7 @@ class RareHistoriesTest {
         return run.ops();
     }
 
-    private static RandomSearch.Found defaultSearch(RunSchedule schedule, long seed) {
+    private static RandomSearch.FailingRun defaultSearch(RunSchedule schedule, long seed) {
         return new RandomSearch(schedule, BatchWorkers.threads(1))
                 .run(seed, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE);
     }
@@ -137,7 +137,7 @@ class RareHistoriesTest {
     void aShorterFailureIsFoundOnAnotherMachine() throws Exception {
         RunSchedule schedule = schedule(RareDesigns.FreesInBatches.class);
 
-        RandomSearch.Found shorter = ShorterFailure.search(schedule, 1, 1_000, found -> true, Limit.ofSteps(60_000));
+        RandomSearch.FailingRun shorter = ShorterFailure.search(schedule, 1, 1_000, found -> true, Limit.ofSteps(60_000));
 
         assertThat(shorter.ops()).hasSizeLessThan(150);
         assertThat(ShorterFailure.search(schedule, 1, 1_000, found -> false, Limit.ofSteps(20_000)))
@@ -148,7 +148,7 @@ class RareHistoriesTest {
     @Tag("nightly")
     void aFailureThatStaysLongIsSearchedAgain() throws Exception {
         RunSchedule schedule = schedule(RareDesigns.FreesInBatches.class);
-        RandomSearch.Found found = defaultSearch(schedule, 1);
+        RandomSearch.FailingRun found = defaultSearch(schedule, 1);
         RandomFailureShrinker hunt = new RandomFailureShrinker(1, Stop.NEVER);
         Counterexample shrunk = hunt.shrink(schedule.design(), schedule.compare(), found);
         assertThat(shrunk.steps()).hasSizeGreaterThan(150);

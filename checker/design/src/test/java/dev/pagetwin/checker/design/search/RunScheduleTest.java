@@ -57,7 +57,7 @@ class RunScheduleTest {
         RunSchedule schedule =
                 new RunSchedule(design, Designs.defaultComparison(design), Presets.forRandomTests(), SeededBugRun.committed());
         return IntStream.range(0, TRIES)
-                .mapToObj(number -> schedule.run(number, number))
+                .mapToObj(number -> schedule.planRun(number, number))
                 .filter(run -> List.of(origins).contains(run.origin()))
                 .toList();
     }
@@ -66,7 +66,7 @@ class RunScheduleTest {
         return new LiveRun(twin).skippingInvariantsWhileEqual().limitedTo(planned.maxSteps());
     }
 
-    private static RandomSearch.Found execute(PlannedRun planned) {
+    private static RandomSearch.FailingRun execute(PlannedRun planned) {
         return planned.execute(start(planned, planned.boot(RunObserver.NONE)));
     }
 
@@ -105,12 +105,12 @@ class RunScheduleTest {
     @Test
     void theCleanupShowsTagsThatWereLostInTransit() throws Exception {
         SeededBug bug = SeededBugs.named("split-gives-tails-the-first-flag");
-        SeededBugRun bugRun = SeededBugRun.of(Counterexamples.load(bug.file()));
+        SeededBugRun bugRun = SeededBugRun.fromCounterexample(Counterexamples.load(bug.file()));
         assertThat(Run.of(bugRun.preset().bounds(), bug.design(), Compare.REFINEMENT, bugRun.ops())
                         .divergence())
                 .isNull();
         assertThat(execute(new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.forRandomTests(), List.of(bugRun))
-                        .run(0, 0)))
+                        .planRun(0, 0)))
                 .isNotNull();
     }
 
@@ -155,11 +155,11 @@ class RunScheduleTest {
         RunSchedule schedule =
                 new RunSchedule(design("CleansOnce"), Compare.REFINEMENT, Presets.forRandomTests(), List.of());
         int number = IntStream.range(0, TRIES)
-                .filter(candidate -> schedule.run(candidate, 0).preset().name().equals("stress-tag-block-history"))
+                .filter(candidate -> schedule.planRun(candidate, 0).preset().name().equals("stress-tag-block-history"))
                 .findFirst()
                 .orElseThrow();
         for (int seed = 0; seed < 12; seed++) {
-            PlannedRun planned = schedule.run(number, seed);
+            PlannedRun planned = schedule.planRun(number, seed);
             LiveRun run = start(planned, planned.boot(RunObserver.NONE));
             planned.script().accept(run);
             assertThat(run.hasFailed()).as("seed %d", seed).isTrue();
@@ -203,7 +203,7 @@ class RunScheduleTest {
     void theExhaustiveRunsFindANarrowRaceWithoutASeed(String id) {
         SeededBug bug = SeededBugs.named(id);
         RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.forRandomTests(), List.of());
-        assertThat(IntStream.range(0, TRIES).mapToObj(number -> schedule.run(number, 0)))
+        assertThat(IntStream.range(0, TRIES).mapToObj(number -> schedule.planRun(number, 0)))
                 .filteredOn(planned -> planned.origin() == PlannedRun.Origin.EXHAUSTIVE)
                 .anyMatch(planned -> planned.execute() != null);
     }
@@ -245,7 +245,7 @@ class RunScheduleTest {
     @Test
     void aLongReplayEndsAtTheStepThatDiverges() throws Exception {
         Design design = design("DropsWhenFull");
-        RandomSearch.Found found = execute(stressRun(design, "full-swap"));
+        RandomSearch.FailingRun found = execute(stressRun(design, "full-swap"));
         Op harmless = new Load(MmId.of(1), Va.of(0));
         for (int padding : List.of(1000, 1001)) {
             List<Op> ops = new ArrayList<>(Collections.nCopies(padding, harmless));
@@ -264,7 +264,7 @@ class RunScheduleTest {
     void aSweepFindsAWindowOfOneAccess(String name, String rule) throws Exception {
         Design design = UserDesign.of(Class.forName("outside.RaceDesigns$" + name));
 
-        RandomSearch.Found found = runs(design, PlannedRun.Origin.SWEEP).stream()
+        RandomSearch.FailingRun found = runs(design, PlannedRun.Origin.SWEEP).stream()
                 .map(RunScheduleTest::execute)
                 .filter(Objects::nonNull)
                 .findFirst()

@@ -21,7 +21,7 @@ public final class LitmusFiles {
         if (!Files.exists(file) && !file.toString().equals("-")) {
             throw new BadInput(file + ": no such file");
         }
-        CexFiles.Input input = CexFiles.input(file);
+        CexFiles.Input input = CexFiles.readUnparsed(file);
         if (input.bytes().length > Counterexamples.MAX_BYTES) {
             throw new BadInput(input.name() + ": has more than " + Phrases.count(Counterexamples.MAX_BYTES, "byte")
                     + ", which is too large for a litmus test");

@@ -33,7 +33,7 @@ final class BlockBugs {
                     .inDesign(range(RfcBlockRange.V2::new)),
             // The last folio of a region reserves memory beyond the tag storage.
             tagStorageBug("tagstorage-v2-past-the-end", "tiny-storage-end", AGREEMENT)
-                    .withOrigin("derived from RFC v2 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("derived from RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .inDesign(range(RfcBlockRange.V2::new).with(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
                         public boolean unavailableForData(@PfnNo int frame) {
@@ -42,23 +42,23 @@ final class BlockBugs {
                     })),
             // One tag storage block is reserved where two are needed.
             tagStorageBug("tagstorage-v3-blocks", "tiny-storage-order", "TagBlockCountMatchesUsers")
-                    .withOrigin("derived from RFC v3 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("derived from RFC v3 of " + PatchSubjects.TAG_STORAGE)
                     .inDesign(range(RfcBlockRange.V3::new)),
             // The tags of one page overwrite the data of another.
             tagStorageBug("tagstorage-v3-corrupts-data", "tiny-storage-beside", "ProgramReadsItsData")
-                    .withOrigin("derived from RFC v3 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("derived from RFC v3 of " + PatchSubjects.TAG_STORAGE)
                     .inDesign(range(RfcBlockRange.V3::new)),
             // A folio spans two three-page tag storage blocks, but only one is reserved.
             tagStorageBug("tagstorage-v3-fixed-blocks", "tiny-storage-odd", "TagBlockCountMatchesUsers")
-                    .withOrigin("synthetic: a partial fix for RFC v3 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("synthetic: a partial fix for RFC v3 of " + PatchSubjects.TAG_STORAGE)
                     .inDesign(range(RfcBlockRange.Reply::new)),
             // A misaligned region makes a folio span two tag storage blocks.
             tagStorageBug("tagstorage-region-start", "tiny-storage-start", "TagBlockCountMatchesUsers")
-                    .withOrigin("derived from " + Subjects.TAG_STORAGE)
+                    .withOrigin("derived from " + PatchSubjects.TAG_STORAGE)
                     .inDesign(range(RfcBlockRange.V2::new)),
             // A tag storage block counts reservations instead of pages.
             tagStorageBug("tagstorage-counts-reservations", "tiny-storage-large", "TagBlockCountMatchesUsers")
-                    .withOrigin("a prototype that preceded " + Subjects.TAG_STORAGE)
+                    .withOrigin("a prototype that preceded " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void take(@PfnNo int block, int more) {
@@ -90,7 +90,7 @@ final class BlockBugs {
                     }),
             // Only a folio's head page is marked as having tag storage.
             tagStorageBug("tagstorage-marks-head-only", "tiny-storage-large", "TagStorageCoversFolio")
-                    .withOrigin("derived from " + Subjects.TAG_STORAGE)
+                    .withOrigin("derived from " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void setReserved(@PfnNo int head, int pages) {

@@ -23,7 +23,7 @@ final class ContpteAgeBugs {
     static final List<SeededBug> ALL = List.of(
             // MADV_COLD clears the dirty bit of a contpte block.
             contpteBug("cold-clears-dirty", "contpte+aging", AGREEMENT)
-                    .withOrigin("review of " + Subjects.LAZYFREE)
+                    .withOrigin("review of " + PatchSubjects.LAZYFREE)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean hasFlag(int flags, int flag) {
@@ -33,7 +33,7 @@ final class ContpteAgeBugs {
                     }),
             // A write that races with MADV_COLD loses its dirty bit.
             contpteBug("cold-not-atomic", "contpte+aging", AGREEMENT)
-                    .withOrigin("review of " + Subjects.LAZYFREE)
+                    .withOrigin("review of " + PatchSubjects.LAZYFREE)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearFlags(int mm, int va, int flags) {
@@ -43,7 +43,7 @@ final class ContpteAgeBugs {
                     }),
             // MADV_FREE cleans only the first contpte block of a batch.
             contpteBug("madv-free-stops-at-first-block", "tiny-contpte-age-blocks", AGREEMENT)
-                    .withOrigin("review of " + Subjects.LAZYFREE)
+                    .withOrigin("review of " + PatchSubjects.LAZYFREE)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected int end(int va, int count) {

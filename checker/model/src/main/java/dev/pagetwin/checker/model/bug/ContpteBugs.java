@@ -106,7 +106,7 @@ final class ContpteBugs {
                     }),
             // mremap moves a single PTE with PTE_CONT still set.
             contpteBug("set-keeps-cont", "contpte+mremap", "ContpteBlockIsWhole")
-                    .withOrigin("synthetic, from the review of v2 of " + Subjects.CONTPTE)
+                    .withOrigin("synthetic, from the review of v2 of " + PatchSubjects.CONTPTE)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long stripped(long pte) {
@@ -115,7 +115,7 @@ final class ContpteBugs {
                     }),
             // A batched unmap of half a contpte block leaves PTE_CONT on the rest.
             contpteBug("clear-full-keeps-cont", "tiny-contpte-four", "ContpteBlockIsWhole")
-                    .withOrigin("v1 and v2 of " + Subjects.CONTPTE)
+                    .withOrigin("v1 and v2 of " + PatchSubjects.CONTPTE)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldToClear(int mm, int va, int count) {}
@@ -160,13 +160,13 @@ final class ContpteBugs {
                     }),
             // Dirtying a contpte block leaves a stale read-only TLB entry.
             contpteBug("flags-forget-flush", "tiny-contpte-four", "NoStaleTranslation")
-                    .withOrigin("v1 of " + Subjects.CONTPTE)
+                    .withOrigin("v1 of " + PatchSubjects.CONTPTE)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushFlags(int mm, int va) {}
                     }),
             // exit leaves a contpte block half cleared.
             contpteBug("contpte-v2-exit-keeps-cont", "contpte+fork", "ContpteBlockIsWhole")
-                    .withOrigin("v1 and v2 of " + Subjects.CONTPTE)
+                    .withOrigin("v1 and v2 of " + PatchSubjects.CONTPTE)
                     .inDesign(ContpteDesign.V2));
 }

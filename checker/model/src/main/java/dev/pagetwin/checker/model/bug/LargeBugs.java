@@ -43,7 +43,7 @@ final class LargeBugs {
                     }),
             // An off-by-one rollback of a failed tag save erases other slots' tags.
             mteBug("swap", "rollback-off-by-one", "tiny-large", "NoLostTags")
-                    .withOrigin("RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
+                    .withOrigin("RFC v2 of " + PatchSubjects.LARGE_FOLIO_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         public void rollBack(int slot, int saved) {

@@ -24,13 +24,13 @@ final class ParkedTagsBugs {
     static final List<SeededBug> ALL = List.of(
             // Migration copies tags to a page whose tag storage holds data.
             tagStorageBug("tagstorage-copy-writes-tags", "tiny-storage-migrate", "TagsAreWrittenInStorage")
-                    .withOrigin("discussion of " + Subjects.TAG_STORAGE)
+                    .withOrigin("discussion of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, WritesThrough::new),
             // mprotect races with migration, and the copy drops the tags.
             tagStorageBug("tagstorage-mprotect-race-loses-tags", "tiny-storage-copy-race", "NoLostTags")
                     // Compare only what a design must promise, so that the run goes on to the lost tags.
                     .detectedByRefinement()
-                    .withOrigin("discussion of " + Subjects.TAG_STORAGE)
+                    .withOrigin("discussion of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(@PfnNo int to, @PfnNo int from) {
@@ -41,7 +41,7 @@ final class ParkedTagsBugs {
                     }),
             // mprotect races with migration, and tags go to unreserved storage.
             tagStorageBug("tagstorage-mprotect-race-writes-tags", "tiny-storage-copy-race", "TagsAreWrittenInStorage")
-                    .withOrigin("discussion of " + Subjects.TAG_STORAGE)
+                    .withOrigin("discussion of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(@PfnNo int to, @PfnNo int from) {
@@ -55,18 +55,18 @@ final class ParkedTagsBugs {
                     }),
             // Swap-in restores tags to a page without tag storage.
             tagStorageBug("tagstorage-restore-writes-tags", "tiny-storage-swap", "TagsAreWrittenInStorage")
-                    .withOrigin("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .withOrigin("synthetic: omits a safeguard of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, WritesThrough::new),
             // A page is marked as having tag storage before its saved tags are restored.
             tagStorageBug("tagstorage-flag-before-tags", "tiny-storage-swap", "NoLeakedTagStorage")
-                    .withOrigin("review of RFC v2 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("review of RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void restoreSavedTags(@PfnNo int pfn) {}
                     }),
             // Saved tags are restored before the page is marked as having tag storage.
             tagStorageBug("tagstorage-tags-before-flag", "tiny-storage-swap", "TagsAreWrittenInStorage")
-                    .withOrigin("review of RFC v3 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("review of RFC v3 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void setReserved(@PfnNo int head, int pages) {
@@ -78,14 +78,14 @@ final class ParkedTagsBugs {
                     }),
             // Tags are silently lost when saving them by PFN fails.
             tagStorageBug("tagstorage-park-forgets", "tiny-storage-swap", "NoLostTags")
-                    .withOrigin("derived from RFC v2 and v3 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("derived from RFC v2 and v3 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public void saveTags(@PfnNo int pfn, byte[] packed) {}
                     }),
             // Saving tags by PFN can sleep under the page table lock.
             tagStorageBug("tagstorage-park-sleeps", "tiny-storage-swap", "NoSleepUnderSpinlock")
-                    .withOrigin("review of RFC v3 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("review of RFC v3 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public void saveTags(@PfnNo int pfn, byte[] packed) {

@@ -23,7 +23,7 @@ final class RestoreBugs {
     static final List<SeededBug> ALL = List.of(
             // swapoff maps a page again with tag 0 instead of the saved tag.
             mteBug("swap", "unuse-forgets-restore", "fork+swapoff", "ProgramReadsItsTags")
-                    .withOrigin("synthetic, from the review of " + Subjects.ADI_FIX)
+                    .withOrigin("synthetic, from the review of " + PatchSubjects.ADI_FIX)
                     .replacing(Unuse.class, k -> new Unuse(k) {
                         @Override
                         protected void restore(long pte, int slot, int pfn) {}
@@ -41,14 +41,14 @@ final class RestoreBugs {
                     }),
             // A swap-in fault does not restore tags.
             mteBug("swap", "swap-in-forgets-restore", "tiny-swap", "ProgramReadsItsTags")
-                    .withOrigin("synthetic, based on " + Subjects.RESTORE_FIX)
+                    .withOrigin("synthetic, based on " + PatchSubjects.RESTORE_FIX)
                     .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected void restore(int slot, int pfn, boolean bypass) {}
                     }),
             // Swap-in frees the slot before it restores the tags.
             mteBug("swap", "swap-free-before-restore", "tiny-sync", "ProgramReadsItsTags")
-                    .withOrigin("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
+                    .withOrigin("introduced by commit c145e0b47c77, fixed by " + PatchSubjects.RESTORE_FIX)
                     .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected void mapPage(int mm, int va, int slot, int pfn, boolean bypass, boolean writable) {
@@ -63,7 +63,7 @@ final class RestoreBugs {
                     }),
             // A restore in set_pte_at races with freeing the slot.
             mteBug("swap", "restore-deferred-to-set-pte", "tiny-swap-in-free", "ProgramReadsItsTags")
-                    .withOrigin("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
+                    .withOrigin("introduced by commit c145e0b47c77, fixed by " + PatchSubjects.RESTORE_FIX)
                     .replacingHooks(RestoresInSetPte::new),
             // Swap cache bypass does not restore tags.
             mteBug("swap", "bypass-forgets-restore", "tiny-sync", "ProgramReadsItsTags")
@@ -97,7 +97,7 @@ final class RestoreBugs {
                     }),
             // A failed restore leaves PG_mte_lock set without PG_mte_tagged.
             mteBug("swap", "restore-leaves-tags-locked", "tiny-sync", "TagLockHasOneHolder")
-                    .withOrigin("derived from v3 to v7 of " + Subjects.COMPRESSION)
+                    .withOrigin("derived from v3 to v7 of " + PatchSubjects.COMPRESSION)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected void restore(int slot, int pfn, byte[] tags) {

@@ -24,7 +24,7 @@ final class SaveBugs {
     static final List<SeededBug> ALL = List.of(
             // A tag save that fails with ENOMEM reports success.
             mteBug("swap", "failed-save-reports-success", "tiny-sync", AGREEMENT)
-                    .withOrigin("derived from v3 to v7 of " + Subjects.COMPRESSION)
+                    .withOrigin("derived from v3 to v7 of " + PatchSubjects.COMPRESSION)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
@@ -41,7 +41,7 @@ final class SaveBugs {
             }),
             // The rollback of a failed tag save erases another page's saved tags.
             mteBug("swap", "failed-save-erases-neighbour", "tiny-pair", "NoLostTags")
-                    .withOrigin("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
+                    .withOrigin("synthetic, based on RFC v2 of " + PatchSubjects.LARGE_FOLIO_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
@@ -51,7 +51,7 @@ final class SaveBugs {
                     }),
             // A failed tag save leaves saved tags on a free slot.
             mteBug("swap", "failed-save-leaks-tags", "tiny-pair", "NoLeakedTagStorage")
-                    .withOrigin("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
+                    .withOrigin("synthetic, based on RFC v2 of " + PatchSubjects.LARGE_FOLIO_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
@@ -62,7 +62,7 @@ final class SaveBugs {
                     }),
             // A second save to a slot keeps the old tags.
             mteBug("swap", "save-keeps-old-tags", "tiny-sync", "NoLostTags")
-                    .withOrigin("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean store(int slot, byte[] tags) {
@@ -71,7 +71,7 @@ final class SaveBugs {
                     }),
             // Replacing a slot's saved tags is treated as an error.
             mteBug("swap", "save-fails-on-old-tags", "tiny-sync", AGREEMENT)
-                    .withOrigin("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean store(int slot, byte[] tags) {

@@ -30,18 +30,18 @@ public record SeededBug(
     public static final String AGREEMENT = "Agreement";
 
     /** The properties that a divergence must break to show this bug; none for {@link #AGREEMENT}. */
-    public List<String> mustBreak() {
+    public List<String> propertiesToBreak() {
         return property.equals(AGREEMENT) ? List.of() : List.of(property);
     }
 
     /** Returns this bug with a different design. */
-    public SeededBug of(Design other) {
+    public SeededBug withDesign(Design other) {
         return new SeededBug(id, category, preset, compare, property, origin, other);
     }
 
     /** Whether the divergence reproduces this bug. */
-    public boolean shownBy(Divergence divergence) {
-        return divergence.broken().containsAll(mustBreak());
+    public boolean isShownBy(Divergence divergence) {
+        return divergence.broken().containsAll(propertiesToBreak());
     }
 
     /** The path of the committed counterexample. */
@@ -51,20 +51,20 @@ public record SeededBug(
 
     /** The title of the committed counterexample, or the id with spaces if there is none. */
     public String title() {
-        Counterexample cex = committed();
+        Counterexample cex = committedCounterexample();
         return cex == null ? id.replace('-', ' ') : cex.title();
     }
 
     /** The user-visible impact, from the committed counterexample. */
     public String harm() {
-        Counterexample cex = committed();
+        Counterexample cex = committedCounterexample();
         Counterexample.End end = cex == null ? null : cex.end();
         return end == null ? "no known user-visible impact" : end.harm().words();
     }
 
     /** The number of steps in the committed counterexample, or 0 if there is none. */
     public int shortest() {
-        Counterexample cex = committed();
+        Counterexample cex = committedCounterexample();
         return cex == null ? 0 : cex.steps().size();
     }
 
@@ -73,7 +73,7 @@ public record SeededBug(
      *
      * @throws IllegalStateException if its file cannot be read
      */
-    public @Nullable Counterexample committed() {
+    public @Nullable Counterexample committedCounterexample() {
         try {
             return Files.exists(file()) ? Counterexamples.load(file()) : null;
         } catch (IOException | CexException e) {

@@ -44,30 +44,30 @@ final class SeriesBugs {
                             Paths.REFERENCE)),
             // Zapping a swap entry leaks its saved tags.
             adiBug("adi-zap-leaks-tags", "tiny-adi", "NoLeakedTagStorage")
-                    .withOrigin("review of " + Subjects.ADI_FIX)
+                    .withOrigin("review of " + PatchSubjects.ADI_FIX)
                     .inDesign(AdiDesign.POSTED),
             // A failed unmap of a pinned page leaks its saved tags.
             adiBug("adi-failed-unmap-leaks-tags", "tiny-adi-pin", "NoLeakedTagStorage")
-                    .withOrigin("review of " + Subjects.ADI_FIX)
+                    .withOrigin("review of " + PatchSubjects.ADI_FIX)
                     .inDesign(AdiDesign.POSTED),
             // Each migration leaks saved tags.
             adiBug("adi-migration-leaks-tags", "migration+adi", "NoLeakedTagStorage")
-                    .withOrigin("review of " + Subjects.ADI_FIX)
+                    .withOrigin("review of " + PatchSubjects.ADI_FIX)
                     .inDesign(AdiDesign.POSTED),
             // Migration of a PTE-mapped THP leaks saved tags for each page.
             adiBug("adi-split-leaks-tags", "tiny-pmd-migrate", "NoLeakedTagStorage")
-                    .withOrigin("review of " + Subjects.ADI_FIX)
+                    .withOrigin("review of " + PatchSubjects.ADI_FIX)
                     .inDesign(AdiDesign.POSTED),
             // A second restore overwrites newer tags.
             mteBug("swap", "mte-2020-restores-over-newer-tags", "tiny-swap", "ProgramReadsItsTags")
-                    .withOrigin("review of " + Subjects.MTE_SWAP)
+                    .withOrigin("review of " + PatchSubjects.MTE_SWAP)
                     .inDesign(Mte2020Design.FLAG_LAST),
             // swap_free erases the saved tags before set_pte_at restores them.
             mteBug("swap", "mte-implicit-slot-freed-first", "tiny-sync", "ProgramReadsItsTags")
-                    .withOrigin("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
+                    .withOrigin("introduced by commit c145e0b47c77, fixed by " + PatchSubjects.RESTORE_FIX)
                     .inDesign(Mte2020Design.IMPLICIT),
             // Tags restored at readahead are lost when the clean page is reclaimed.
             mteBug("swap", "mte-cached-forgets-drop", "tiny-swap", "NoLostTags")
-                    .withOrigin("review of " + Subjects.MTE_SWAP)
+                    .withOrigin("review of " + PatchSubjects.MTE_SWAP)
                     .inDesign(Mte2020Design.CACHED_ONLY));
 }

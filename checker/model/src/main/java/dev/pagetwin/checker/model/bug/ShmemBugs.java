@@ -42,7 +42,7 @@ final class ShmemBugs {
             }),
             // shmem swap-in frees the slot before it restores the tags.
             mteBug("shmem", "shmem-restores-after-free", "swap+fork+shmem", "NoLostTags")
-                    .withOrigin("synthetic, based on " + Subjects.RESTORE_FIX)
+                    .withOrigin("synthetic, based on " + PatchSubjects.RESTORE_FIX)
                     .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected void moveToPageCache(int off, int slot, int pfn) {

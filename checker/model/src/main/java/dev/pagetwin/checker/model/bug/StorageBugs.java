@@ -40,7 +40,7 @@ final class StorageBugs {
     static final List<SeededBug> ALL = List.of(
             // Freeing a page that was never tagged leaks its tag storage.
             tagStorageBug("tagstorage-free-if-tagged", "tag-storage+zap", "TagBlockCountMatchesUsers")
-                    .withOrigin("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected boolean releases(@PfnNo int head, int pages) {
@@ -51,7 +51,7 @@ final class StorageBugs {
                     }),
             // A failed tag storage reservation is treated as success.
             tagStorageBug("tagstorage-failure-is-success", "tag-storage+migration", "TagBlockHoldsTagsOrData")
-                    .withOrigin("derived from RFC v2 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("derived from RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public void tryReserve(@PfnNo int head) {
@@ -62,7 +62,7 @@ final class StorageBugs {
                     }),
             // An interrupted tag storage reservation returns success.
             tagStorageBug("tagstorage-signal-is-success", "tag-storage+mprotect+migration", AGREEMENT)
-                    .withOrigin("derived from RFC v2 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("derived from RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected void abort(@PfnNo int pfn, int why) {
@@ -96,7 +96,7 @@ final class StorageBugs {
                     }),
             // A fault retries forever on a pinned tag storage block.
             tagStorageBug("tagstorage-retries-forever", "tiny-storage-protect", AGREEMENT)
-                    .withOrigin("review of RFC v2 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("review of RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean shouldRetry(int tries) {
@@ -105,7 +105,7 @@ final class StorageBugs {
                     }),
             // A fault migrates a pinned folio when its tag storage is pinned too.
             tagStorageBug("tagstorage-moves-pinned-folio", "tiny-storage-pinned", AGREEMENT)
-                    .withOrigin("discussion of " + Subjects.TAG_STORAGE)
+                    .withOrigin("discussion of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean isPinned(@PfnNo int pfn) {
@@ -114,7 +114,7 @@ final class StorageBugs {
                     }),
             // A tag storage page is mapped tagged.
             tagStorageBug("tagstorage-tags-storage", "tag-storage+mprotect+migration", AGREEMENT)
-                    .withOrigin("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean hasTagStorage(@PfnNo int pfn) {
@@ -132,7 +132,7 @@ final class StorageBugs {
                     }),
             // mprotect installs an accessible tagged PTE for a page without tag storage.
             tagStorageBug("tagstorage-pte-not-prot-none", "tag-storage+mprotect+ptrace", "AccessibleTagsHaveStorage")
-                    .withOrigin("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .withOrigin("synthetic: omits a safeguard of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected long waiting(long pte) {
@@ -183,7 +183,7 @@ final class StorageBugs {
                     }),
             // PTRACE_POKEMTETAGS writes to a page without tag storage.
             tagStorageBug("tagstorage-poke-unreserved", "tag-storage+mprotect+ptrace", AGREEMENT)
-                    .withOrigin("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected boolean followsWrite(long pte) {
@@ -193,7 +193,7 @@ final class StorageBugs {
                     }),
             // PTRACE_PEEKMTETAGS reads a page without tag storage.
             tagStorageBug("tagstorage-peek-unreserved", "tag-storage+mprotect+ptrace", AGREEMENT)
-                    .withOrigin("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .withOrigin("RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected @Nullable Rejection hasTagStorage(long pte) {
@@ -203,7 +203,7 @@ final class StorageBugs {
                     }),
             // A tagged allocation returns a tag storage page.
             tagStorageBug("tagstorage-takes-tagged", "tag-storage+migration", AGREEMENT)
-                    .withOrigin("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .withOrigin("synthetic: omits a safeguard of " + PatchSubjects.TAG_STORAGE)
                     .replacing(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
                         public boolean allowsTaggedAlloc(@PfnNo int frame) {
@@ -238,14 +238,14 @@ final class StorageBugs {
                     }),
             // A tag storage block is reserved with dirty data cache lines.
             tagStorageBug("tagstorage-dirty-data-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
-                    .withOrigin("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .withOrigin("synthetic: omits a safeguard of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateData(@PfnNo int block) {}
                     }),
             // A tag storage block is released with dirty tag cache lines.
             tagStorageBug("tagstorage-dirty-tag-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
-                    .withOrigin("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .withOrigin("synthetic: omits a safeguard of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {}

@@ -23,11 +23,11 @@ final class StoreBugs {
     static final List<SeededBug> ALL = List.of(
             // Tag compression drops the last of four runs.
             mteBug("swap", "compressed-drops-last-run", "medium", "NoLostTags")
-                    .withOrigin("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSwapTags(n -> new CompressedTagStore(n, new DropsFourthRun(n))) {}),
             // Tag compression loses a run that covers the whole page.
             mteBug("swap", "compressed-loses-longest-run", "tiny-runs", "NoLostTags")
-                    .withOrigin("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean store(int slot, byte[] tags) {
@@ -36,14 +36,14 @@ final class StoreBugs {
                     }),
             // Tags spilled to a file are not read back with their page.
             mteBug("swap", "spilled-forgets-staging", "tiny-sync", "ProgramReadsItsTags")
-                    .withOrigin("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSpilled(0) {
                         @Override
                         protected void stage(int slot) {}
                     }),
             // A freed tag buffer stays in the slot index.
             mteBug("swap", "slab-keeps-freed-object", "tiny-sync", "NoLeakedTagStorage")
-                    .withOrigin("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSwapTags(KeepsFreedObjects::new) {}));
 
     /** Whether all granules have the same tag. A byte holds two tags. */

@@ -52,7 +52,7 @@ final class BudgetedSearch {
     /** True if the user's design is tested, and false for pagetwin's own reference implementation. */
     private final boolean testsGivenDesign;
 
-    private final Predicate<RandomSearch.Found> isKnown;
+    private final Predicate<RandomSearch.FailingRun> isKnown;
     private final RunContext context;
 
     /** Samples the steps over time, for the HTML report. */
@@ -81,7 +81,7 @@ final class BudgetedSearch {
             RunSchedule schedule,
             RandomSearch search,
             boolean testsGivenDesign,
-            Predicate<RandomSearch.Found> isKnown,
+            Predicate<RandomSearch.FailingRun> isKnown,
             RunContext context) {
         this.schedule = schedule;
         this.search = search;
@@ -92,21 +92,21 @@ final class BudgetedSearch {
     }
 
     /** Returns the first new failure, or null. */
-    RandomSearch.@Nullable Found run() {
+    RandomSearch.@Nullable FailingRun run() {
         Duration time = context.budget().time();
         // The search skips each failure that is not "wanted", and passes it to this listener. For now every new failure
         // is wanted, so the skipped failures are the known failures.
-        search.onUnwanted(this::addKnown);
+        search.setUnwantedFailureListener(this::addKnown);
         Limit budget = time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time);
-        RandomSearch.Found found = continueSearch(budget, this::isNew);
+        RandomSearch.FailingRun found = continueSearch(budget, this::isNew);
         while (found == null && needsExtension()) {
             found = runExtension();
         }
         if (found != null && !hasClearCause(found)) {
             // From here on the search also skips new failures, if they have no clear cause. They must not be recorded
             // as known, so remove the listener.
-            search.onUnwanted(failure -> {});
-            RandomSearch.Found clearer =
+            search.setUnwantedFailureListener(failure -> {});
+            RandomSearch.FailingRun clearer =
                     continueSearch(Limit.ofSteps(STEPS_PER_EXTENSION), other -> hasClearCause(other) && isNew(other));
             if (clearer != null) {
                 return clearer;
@@ -120,9 +120,9 @@ final class BudgetedSearch {
      * Continues the search up to a limit, or until the user interrupts it. Returns the first failure that is wanted, or
      * null.
      */
-    private RandomSearch.@Nullable Found continueSearch(Limit limit, Predicate<RandomSearch.Found> wanted) {
+    private RandomSearch.@Nullable FailingRun continueSearch(Limit limit, Predicate<RandomSearch.FailingRun> wanted) {
         try {
-            return search.run(context.seed(), limit.or(context.stop()), progress(), wanted);
+            return search.run(context.seed(), limit.withStopSignal(context.stop()), progress(), wanted);
         } catch (UncheckedIOException e) {
             throw new BadInput("check: cannot continue, " + Output.reason(Objects.requireNonNull(e.getCause())));
         }
@@ -174,7 +174,7 @@ final class BudgetedSearch {
      * ran, the extension is a separate search of only the tiny presets that enable one of them. If there is no such
      * preset, the main search just goes on.
      */
-    private RandomSearch.@Nullable Found runExtension() {
+    private RandomSearch.@Nullable FailingRun runExtension() {
         extraSteps += STEPS_PER_EXTENSION;
         List<String> missingOperations = requiredButMissing();
         List<Preset> presets = schedule.presets().stream()
@@ -185,15 +185,15 @@ final class BudgetedSearch {
         }
         // Each run of this search starts from a freshly booted machine of one of those presets.
         RandomSearch targetedSearch = new RandomSearch(schedule.onlyFromBootIn(presets), BatchWorkers.threads(1));
-        targetedSearch.onUnwanted(this::addKnown);
+        targetedSearch.setUnwantedFailureListener(this::addKnown);
         // Adding the extra steps gives each extension a seed of its own.
-        RandomSearch.Found found = targetedSearch.run(
+        RandomSearch.FailingRun found = targetedSearch.run(
                 context.seed() + extraSteps,
-                Limit.ofSteps(STEPS_PER_EXTENSION).or(context.stop()),
+                Limit.ofSteps(STEPS_PER_EXTENSION).withStopSignal(context.stop()),
                 progress(),
                 this::isNew);
         // Merge the extension's coverage into the main search.
-        search.add(targetedSearch);
+        search.addTotalsOf(targetedSearch);
         return found;
     }
 
@@ -202,17 +202,17 @@ final class BudgetedSearch {
     }
 
     /** Whether a failure violates a named property, or is a crash of the design. */
-    private static boolean hasClearCause(RandomSearch.Found found) {
+    private static boolean hasClearCause(RandomSearch.FailingRun found) {
         return !found.divergence().broken().isEmpty() || found.divergence().failure() == FailureClass.CRASH;
     }
 
     /** Whether a failure is to be reported. This method is thread-safe. */
-    boolean isNew(RandomSearch.Found found) {
+    boolean isNew(RandomSearch.FailingRun found) {
         return !isKnown.test(found);
     }
 
     /** Remembers a known failure for the report. */
-    void addKnown(RandomSearch.Found found) {
+    void addKnown(RandomSearch.FailingRun found) {
         knownSignatures.add(FailureResults.signature(found.divergence()));
     }
 

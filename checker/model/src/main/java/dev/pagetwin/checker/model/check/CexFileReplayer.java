@@ -101,13 +101,13 @@ public final class CexFileReplayer {
 
     private TestResult replayFile(Path path) {
         try {
-            CexFiles.Input input = CexFiles.input(path);
+            CexFiles.Input input = CexFiles.readUnparsed(path);
             // A file holds either steps of the model, or system calls for a real kernel. The latter are skipped here.
             if (input.hasSystemCalls()) {
                 return ModelVerdicts.judge(
                         new Inapplicable(input.name(), "a program of system calls needs pagetwin linux replay"));
             }
-            CexFile file = input.steps();
+            CexFile file = input.parseSteps();
             Design given = userDesign;
             return given == null ? replayOnItsOwnDesign(file) : replayOnDesign(file, given, compare);
         } catch (BadInput e) {
@@ -167,7 +167,7 @@ public final class CexFileReplayer {
     private TestResult replayOnSeededBug(CexFile file, String bug, Design design) {
         Counterexample cex = file.counterexample();
         // This throws BadInput if the file is too long.
-        CexFiles.check(file, ReplayCost.tooLongToReplay(cex));
+        CexFiles.rejectIfProblem(file, ReplayCost.tooLongToReplay(cex));
         // findings() is the strict check, which lists every difference from the file. reproduces() is the lenient
         // check, which tests only the results and the failure.
         List<String> problems = verifier.findings(file, design, Designs.reference());
@@ -189,7 +189,7 @@ public final class CexFileReplayer {
     /** Runs a file's steps on a design. They pass if the design agrees with the specification. */
     private TestResult replayOnDesign(CexFile file, Design design, Compare comparison) {
         // These two calls throw BadInput if the file is too long, or was made for other parameters of the design.
-        CexFiles.check(file, ReplayCost.tooLongToRun(file.counterexample()));
+        CexFiles.rejectIfProblem(file, ReplayCost.tooLongToRun(file.counterexample()));
         DesignField.requireSameParameters(file.counterexample(), design);
         TargetReplay result = TargetReplay.of(file.counterexample(), design, comparison);
         // The reason why the file does not apply to this design, or null if the file has run.

@@ -60,7 +60,7 @@ public record DesignTarget(
             throw new BadInput(cexFile.name() + ": " + unknownDesignMessage(cex));
         }
         // This throws BadInput if the machine is too large for an exhaustive search.
-        CexFiles.check(cexFile, exhaustive != null ? ReplayCost.tooManyOperations(cex) : null);
+        CexFiles.rejectIfProblem(cexFile, exhaustive != null ? ReplayCost.tooManyOperations(cex) : null);
         ShrinkResults results = new ShrinkResults(file, cexFile, context);
         Divergence found =
                 Run.of(cex.bounds(), failingDesign, cex.compare(), cex.ops()).divergence();

@@ -56,8 +56,8 @@ public final class EarlyFailures {
     private static RunResult shrinkAndReport(ReferenceBug bug, FailureWriter writer, RunContext context) {
         // The shrinker needs a preset. Make one with the failure's bounds, in which no operation is disabled.
         Preset preset = new Preset(PRESET, "the bounds of a failure", bug.bounds(), Preset.MORE, Set.of());
-        RandomSearch.Found found =
-                new RandomSearch.Found(preset, bug.run().ops(), bug.run().failure());
+        RandomSearch.FailingRun found =
+                new RandomSearch.FailingRun(preset, bug.run().ops(), bug.run().failure());
         Counterexample cex = Watchdog.watch(
                 () -> new RandomFailureShrinker(context.seed(), context.stop()).shrink(Designs.reference(), Compare.STATE, found));
         TestResult result = writer.write(cex, Designs.reference(), Wrap.words("", String.valueOf(bug.getMessage())));

@@ -66,7 +66,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
                 .withDepthLimit(check.depth())
                 .withMaxStates(check.maxStates());
         SeededBug bug = onlyBugToReport();
-        return bug == null ? question : question.onlyMatching(bug::shownBy);
+        return bug == null ? question : question.onlyMatching(bug::isShownBy);
     }
 
     /**

@@ -39,7 +39,7 @@ public final class LastFailure {
         }
         // The steps may now show another bug, which needs only some of them.
         Preset preset = new Preset(last.preset(), "counterexample bounds", failed.bounds(), Preset.MORE, Set.of());
-        RandomSearch.Found found = new RandomSearch.Found(preset, failed.ops(), divergence);
+        RandomSearch.FailingRun found = new RandomSearch.FailingRun(preset, failed.ops(), divergence);
         Counterexample shrunk = new RandomFailureShrinker(context.seed(), context.stop())
                 .shrink(design, failed.compare(), found)
                 .withSource(last.source());

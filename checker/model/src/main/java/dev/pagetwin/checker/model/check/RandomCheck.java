@@ -79,7 +79,7 @@ public final class RandomCheck {
     private final long startNanos = System.nanoTime();
 
     /** Selects the known failures, which are reported but do not stop the search. */
-    private final Predicate<RandomSearch.Found> isKnown;
+    private final Predicate<RandomSearch.FailingRun> isKnown;
 
     /** See {@link #reviewNotes()}. Set while the report is built. */
     private List<String> reviewNotes = List.of();
@@ -119,7 +119,7 @@ public final class RandomCheck {
             Compare compare,
             Settings settings,
             RunContext context,
-            Predicate<RandomSearch.Found> isKnown) {
+            Predicate<RandomSearch.FailingRun> isKnown) {
         this.isKnown = isKnown;
         this.userDesign = userDesign;
         this.compare = compare;
@@ -170,7 +170,7 @@ public final class RandomCheck {
         RunContext searchContext = stageContext(PERCENT_AFTER_FILES, isFullSelfTest ? PERCENT_BEFORE_SUITE : 100);
         BudgetedSearch budgeted = new BudgetedSearch(
                 schedule, search, /* testsGivenDesign= */ userDesign != null, isKnown, searchContext);
-        RandomSearch.Found found = budgeted.run();
+        RandomSearch.FailingRun found = budgeted.run();
         ShrunkFailure failure = null;
         if (found != null) {
             failure = ShrunkFailure.ofRandomSearch(schedule, found, budgeted::isNew, context);
@@ -270,7 +270,7 @@ public final class RandomCheck {
             directory = Counterexamples.directory();
         }
         CexFileReplayer replayer = CexFileReplayer.replayAll(
-                directory == null ? List.of() : CexFiles.below(directory),
+                directory == null ? List.of() : CexFiles.listFilesBelow(directory),
                 userDesign,
                 compare,
                 stageContext(0, PERCENT_AFTER_FILES));
@@ -287,7 +287,7 @@ public final class RandomCheck {
      */
     private ReplaySummary withBugRuns(ReplaySummary files, RunSchedule schedule, RandomSearch search) {
         // The replays come first in the schedule, and a short search may not get through all of them.
-        int replayed = (int) Math.min(search.runs(), schedule.replays());
+        int replayed = (int) Math.min(search.runs(), schedule.replayCount());
         int passed = replayed - search.failedReplays();
 
         Map<String, Integer> skips = new LinkedHashMap<>(files.skippedByReason());

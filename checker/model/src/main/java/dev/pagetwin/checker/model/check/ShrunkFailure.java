@@ -35,7 +35,7 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
      * @param isNew selects the failures that may be reported instead
      */
     static ShrunkFailure ofRandomSearch(
-            RunSchedule schedule, RandomSearch.Found found, Predicate<RandomSearch.Found> isNew, RunContext context) {
+            RunSchedule schedule, RandomSearch.FailingRun found, Predicate<RandomSearch.FailingRun> isNew, RunContext context) {
         RandomFailureShrinker shrinker = new RandomFailureShrinker(context.seed(), context.stop());
         Supplier<Counterexample> shrinking =
                 () -> shrinker.shrinkOrFindShorter(schedule, found, isNew, context.progress());
@@ -52,11 +52,11 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
      */
     static @Nullable ShrunkFailure ofSuite(SuiteCheck suite, Compare compare, RunContext context) {
         PlannedRun failedRun = suite.failedRun();
-        RandomSearch.Found found = suite.failure();
+        RandomSearch.FailingRun found = suite.failure();
         if (failedRun == null || found == null) {
             return null;
         }
-        RandomSearch.Found failureOfReference = found.onReference();
+        RandomSearch.FailingRun failureOfReference = found.failureOnReference();
         if (failureOfReference != null) {
             return shrinkOnce(Designs.reference(), compare, failureOfReference, context);
         }
@@ -65,7 +65,7 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
 
     /** Shrinks a failure, and does not search for a shorter one. */
     private static ShrunkFailure shrinkOnce(
-            Design design, Compare compare, RandomSearch.Found found, RunContext context) {
+            Design design, Compare compare, RandomSearch.FailingRun found, RunContext context) {
         RandomFailureShrinker shrinker = new RandomFailureShrinker(context.seed(), context.stop());
         return shrinkAndWrite(design, compare, found, () -> shrinker.shrink(design, compare, found), context);
     }
@@ -73,7 +73,7 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
     private static ShrunkFailure shrinkAndWrite(
             Design design,
             Compare compare,
-            RandomSearch.Found found,
+            RandomSearch.FailingRun found,
             Supplier<Counterexample> shrinking,
             RunContext context) {
         String activity = "shrinking a failure of " + Phrases.count(found.ops().size(), "step");

@@ -56,7 +56,7 @@ public final class StepFileRunner {
         return !file.toString().endsWith(".litmus")
                 && Files.isRegularFile(file)
                 && Files.isReadable(file)
-                && StepFile.hasOnlySteps(CexFiles.input(file).bytes());
+                && StepFile.hasOnlySteps(CexFiles.readUnparsed(file).bytes());
     }
 
     /** Like {@link #isStepFile(Path)}, for input that has been read, such as standard input. */
@@ -73,7 +73,7 @@ public final class StepFileRunner {
     TestResult run(Path path, boolean isOnlyFile) {
         try {
             return runSteps(
-                    path, StepFile.parse(path.toString(), CexFiles.input(path).bytes()));
+                    path, StepFile.parse(path.toString(), CexFiles.readUnparsed(path).bytes()));
         } catch (NotApplicable reason) {
             return ModelVerdicts.judge(new Inapplicable(path.toString(), String.valueOf(reason.getMessage())));
         } catch (CexException | BadInput e) {
@@ -134,7 +134,7 @@ public final class StepFileRunner {
                 Preset.MORE,
                 Set.of());
         Counterexample cex = new RandomFailureShrinker(context.seed(), context.stop())
-                .shrinkWithSameOperationKinds(design, compare, new RandomSearch.Found(preset, failed.ops(), failed.failure()))
+                .shrinkWithSameOperationKinds(design, compare, new RandomSearch.FailingRun(preset, failed.ops(), failed.failure()))
                 .withSource("hand-written steps");
         return FailureResults.fileWriter(context).write(cex, design, notes);
     }

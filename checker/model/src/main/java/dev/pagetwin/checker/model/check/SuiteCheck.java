@@ -23,14 +23,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param failedRun the run that has failed, or null
  * @param failure that run's failure, or null
  */
-record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@Nullable Found failure) {
+record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@Nullable FailingRun failure) {
     /**
      * The result of one planned run.
      *
      * @param hasRun false if an interrupt came first
      * @param isNew whether the run has failed, and the failure is not already known
      */
-    private record Outcome(boolean hasRun, RandomSearch.@Nullable Found failure, boolean isNew) {}
+    private record Outcome(boolean hasRun, RandomSearch.@Nullable FailingRun failure, boolean isNew) {}
 
     /**
      * Plans the parts in parallel, and then runs them one after the other.
@@ -57,7 +57,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@
                     threads, runs.size(), index -> execute(runs.get(index), search, context.stop()), Outcome::isNew);
             for (Supplier<Outcome> result : results) {
                 Outcome outcome = result.get();
-                RandomSearch.Found failure = outcome.failure();
+                RandomSearch.FailingRun failure = outcome.failure();
                 if (!outcome.hasRun()) {
                     break;
                 }
@@ -96,7 +96,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@
         if (stop.shouldStop()) {
             return new Outcome(/* hasRun= */ false, /* failure= */ null, /* isNew= */ false);
         }
-        RandomSearch.Found failure = run.execute();
+        RandomSearch.FailingRun failure = run.execute();
         return new Outcome(/* hasRun= */ true, failure, /* isNew= */ failure != null && search.isNew(failure));
     }
 

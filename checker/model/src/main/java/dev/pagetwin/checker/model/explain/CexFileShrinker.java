@@ -61,6 +61,6 @@ public final class CexFileShrinker {
                 changed,
                 design,
                 withAllOperations,
-                Limit.ofSteps(CounterexampleDrafts.MIN_STEPS_FOR_HARM).or(stop));
+                Limit.ofSteps(CounterexampleDrafts.MIN_STEPS_FOR_HARM).withStopSignal(stop));
     }
 }

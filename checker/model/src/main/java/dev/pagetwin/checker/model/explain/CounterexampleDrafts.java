@@ -83,7 +83,7 @@ public final class CounterexampleDrafts {
     static Counterexample withHarmAndDescription(
             Counterexample draft, Design design, Preset preset, long steps, Stop stop) {
         Counterexample withHarm =
-                HarmSearch.withHarm(draft, design, preset, Limit.ofSteps(steps).or(stop));
+                HarmSearch.withHarm(draft, design, preset, Limit.ofSteps(steps).withStopSignal(stop));
         return withHarm.withDescription(DescriptionDraft.describe(withHarm.steps(), withHarm.end()), NO_ROOT_CAUSE);
     }
 

@@ -50,7 +50,7 @@ public final class ExhaustiveTraceSimplifier {
         // compared by results alone, because that comparison checks no properties.
         List<String> mustBreak = List.of();
         if (bug != null && bug.compare() != Compare.RESULTS) {
-            mustBreak = bug.mustBreak();
+            mustBreak = bug.propertiesToBreak();
         }
         Counterexample draft;
         if (compare == Compare.PROGRESS) {

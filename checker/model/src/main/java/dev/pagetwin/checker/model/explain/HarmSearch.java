@@ -62,7 +62,7 @@ final class HarmSearch {
         }
         List<Generator> generators = List.of(new Generator(focusedPreset(preset)), new Generator(preset));
         long steps = 0;
-        for (int seed = 0; !limit.reached(steps); seed++) {
+        for (int seed = 0; !limit.isReached(steps); seed++) {
             Generator generator = generators.get(seed % generators.size());
             List<Op> ops = new ArrayList<>();
             boolean harms = continueAtRandom(generator.randomRun(seed), ops);

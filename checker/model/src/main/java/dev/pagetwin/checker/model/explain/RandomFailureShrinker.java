@@ -41,7 +41,7 @@ import java.util.stream.Collectors;
  * </ol>
  *
  * <p>The <em>design</em> is the implementation under test. A {@link Compare} says how strictly the design is compared
- * with the specification. A {@link RandomSearch.Found} is the failing run: its machine, its steps, and the
+ * with the specification. A {@link RandomSearch.FailingRun} is the failing run: its machine, its steps, and the
  * {@link Divergence} (mismatch) at its last step.
  */
 public final class RandomFailureShrinker {
@@ -65,7 +65,7 @@ public final class RandomFailureShrinker {
      *
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
-    public Counterexample shrink(Design design, Compare compare, RandomSearch.Found found) {
+    public Counterexample shrink(Design design, Compare compare, RandomSearch.FailingRun found) {
         return shrinkAndDescribe(design, compare, found, /* allowed= */ op -> true)
                 .withSource("seed " + seed);
     }
@@ -79,7 +79,7 @@ public final class RandomFailureShrinker {
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
     public Counterexample shrinkOrFindShorter(
-            RunSchedule schedule, RandomSearch.Found found, Predicate<RandomSearch.Found> wanted, Progress progress) {
+            RunSchedule schedule, RandomSearch.FailingRun found, Predicate<RandomSearch.FailingRun> wanted, Progress progress) {
         Design design = schedule.design();
         Counterexample first = shrink(design, schedule.compare(), found);
         if (first.steps().size() <= READABLE_STEPS) {
@@ -90,10 +90,10 @@ public final class RandomFailureShrinker {
                 /* steps= */ 0,
                 /* max= */ 0);
         FailureIdentity identity = FailureIdentity.of(found.divergence());
-        Predicate<RandomSearch.Found> isSameFailure = other -> identity.matches(other.divergence()) && wanted.test(other);
+        Predicate<RandomSearch.FailingRun> isSameFailure = other -> identity.matches(other.divergence()) && wanted.test(other);
         Limit budget =
-                Limit.ofSteps(STEPS_FOR_SHORTER_FAILURE / design.stepCost()).or(stop);
-        RandomSearch.Found shorter =
+                Limit.ofSteps(STEPS_FOR_SHORTER_FAILURE / design.stepCost()).withStopSignal(stop);
+        RandomSearch.FailingRun shorter =
                 ShorterFailure.search(schedule, seed, found.ops().size(), isSameFailure, budget);
         if (shorter == null) {
             return first;
@@ -108,7 +108,7 @@ public final class RandomFailureShrinker {
      * @param allowed the operations that the run may use up to its divergence
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
-    public Counterexample shrinkJqwikFailure(Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed) {
+    public Counterexample shrinkJqwikFailure(Design design, Compare compare, RandomSearch.FailingRun found, Predicate<Op> allowed) {
         return shrinkAndDescribe(design, compare, found, allowed).withSource("jqwik, seed " + seed);
     }
 
@@ -118,16 +118,16 @@ public final class RandomFailureShrinker {
      *
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
-    public Counterexample shrinkWithSameOperationKinds(Design design, Compare compare, RandomSearch.Found found) {
+    public Counterexample shrinkWithSameOperationKinds(Design design, Compare compare, RandomSearch.FailingRun found) {
         Set<OpKind> kinds = found.ops().stream().map(op -> Ops.kindOf(op)).collect(Collectors.toSet());
         return shrinkJqwikFailure(design, compare, found, op -> kinds.contains(Ops.kindOf(op)));
     }
 
     /** Runs all four stages of the class comment. The shrinker may use only the {@code allowed} operations. */
     private Counterexample shrinkAndDescribe(
-            Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed) {
+            Design design, Compare compare, RandomSearch.FailingRun found, Predicate<Op> allowed) {
         // Stage 1: shrink the machine, and then the steps.
-        RandomSearch.Found smaller = onSmallerMachine(design, compare, found, allowed, stop);
+        RandomSearch.FailingRun smaller = onSmallerMachine(design, compare, found, allowed, stop);
         Preset preset = smaller.preset();
         Bounds bounds = preset.bounds();
         MinimisedRun minimised =
@@ -153,8 +153,8 @@ public final class RandomFailureShrinker {
      * Shrinks the machine on which the run fails. Returns {@code found} itself if the run is small already, or if the
      * failure does not repeat on the smaller machine.
      */
-    private static RandomSearch.Found onSmallerMachine(
-            Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, Stop stop) {
+    private static RandomSearch.FailingRun onSmallerMachine(
+            Design design, Compare compare, RandomSearch.FailingRun found, Predicate<Op> allowed, Stop stop) {
         Bounds bounds = found.preset().bounds();
         if (!SizeShrinker.appliesTo(bounds, found.ops().size())) {
             return found;
@@ -167,12 +167,12 @@ public final class RandomFailureShrinker {
         if (divergence == null || design.failsWithoutPatch(smaller.bounds(), compare, replay)) {
             return found;
         }
-        return new RandomSearch.Found(found.preset().withBounds(smaller.bounds()), replay.ops(), divergence);
+        return new RandomSearch.FailingRun(found.preset().withBounds(smaller.bounds()), replay.ops(), divergence);
     }
 
     /** Creates a shrinker. Its {@code shrink()} reduces the machine, and its {@code minimise()} reduces the steps. */
     private static SizeShrinker newSizeShrinker(
-            Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, Stop stop) {
+            Design design, Compare compare, RandomSearch.FailingRun found, Predicate<Op> allowed, Stop stop) {
         return new SizeShrinker(
                 new SizedRun(found.preset().bounds(), found.ops()),
                 design,

@@ -44,13 +44,13 @@ public final class SeededBugSearch {
     public SearchedBug findAndShrink(SeededBug bug, Compare compare, Limit limit, Progress progress) {
         Preset preset = Presets.get(bug.preset());
         RandomSearch search = new RandomSearch(preset, bug.design(), compare);
-        RandomSearch.Found found = search.run(seed, limit.or(stop), progress, run -> bug.shownBy(run.divergence()));
+        RandomSearch.FailingRun found = search.run(seed, limit.withStopSignal(stop), progress, run -> bug.isShownBy(run.divergence()));
         long steps = search.coverage().steps();
         if (found == null) {
             return new SearchedBug(bug, steps, /* counterexample= */ null, /* stepsBeforeShrinking= */ List.of());
         }
         // The shrunk run must fail in the same way, and still break the properties that the bug is known to break.
-        FailureIdentity identity = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
+        FailureIdentity identity = new FailureIdentity(found.divergence().failure(), bug.propertiesToBreak());
         MinimisedRun minimised =
                 CounterexampleDrafts.minimise(preset.bounds(), bug.design(), compare, found.ops(), identity, stop);
         Counterexample draft = CounterexampleDrafts.draftOf(

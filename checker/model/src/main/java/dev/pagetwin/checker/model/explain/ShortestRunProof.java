@@ -52,7 +52,7 @@ public final class ShortestRunProof {
                 Run.of(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
         Divergence divergence = replayed == null ? cex.divergence() : replayed;
         this.identity = FailureIdentity.of(divergence)
-                .withViolatedProperties(bug != null && bug.shownBy(divergence) ? bug.mustBreak() : List.of());
+                .withViolatedProperties(bug != null && bug.isShownBy(divergence) ? bug.propertiesToBreak() : List.of());
     }
 
     /** The search for a shorter run with the same failure. Unnecessary for a one-step counterexample. */

@@ -52,6 +52,6 @@ public record PairModelSource(
                 unused -> true,
                 /* trustsSpecification= */ false);
         String bug = bugId;
-        return bug == null ? unbounded : unbounded.onlyMatching(DesignName.named(bug)::shownBy);
+        return bug == null ? unbounded : unbounded.onlyMatching(DesignName.requireSeededBug(bug)::isShownBy);
     }
 }

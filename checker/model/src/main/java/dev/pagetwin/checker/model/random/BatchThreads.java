@@ -22,8 +22,8 @@ record BatchThreads(int count) implements BatchWorkers {
     }
 
     @Override
-    public List<Supplier<RunBatch.Executed>> execute(
-            List<RunBatch> batches, Predicate<RandomSearch.Found> wanted, RunSchedule schedule) {
+    public List<Supplier<RunBatch.BatchResult>> execute(
+            List<RunBatch> batches, Predicate<RandomSearch.FailingRun> wanted, RunSchedule schedule) {
         return WorkerPool.inOrder(
                 count,
                 batches.size(),

@@ -17,8 +17,8 @@ public interface BatchWorkers {
      * @param wanted the failures that end a batch
      * @throws UncheckedIOException if a cluster fails
      */
-    List<Supplier<RunBatch.Executed>> execute(
-            List<RunBatch> batches, Predicate<RandomSearch.Found> wanted, RunSchedule schedule);
+    List<Supplier<RunBatch.BatchResult>> execute(
+            List<RunBatch> batches, Predicate<RandomSearch.FailingRun> wanted, RunSchedule schedule);
 
     /** Returns workers that are {@code count} threads of this process, the caller's included. */
     static BatchWorkers threads(int count) {

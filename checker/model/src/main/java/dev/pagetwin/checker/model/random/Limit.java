@@ -7,10 +7,10 @@ import java.time.Duration;
  * The budget of a random search. A step limit gives reproducible results; a time limit does not.
  *
  * @param steps the maximum number of steps
- * @param nanos the {@link System#nanoTime} after which no run starts, or {@link Long#MAX_VALUE} for no limit
+ * @param deadlineNanos the {@link System#nanoTime} after which no run starts, or {@link Long#MAX_VALUE} for no limit
  * @param stop the cancellation signal
  */
-public record Limit(long steps, long nanos, Stop stop) {
+public record Limit(long steps, long deadlineNanos, Stop stop) {
     /** A step limit without a time limit. */
     public static Limit ofSteps(long steps) {
         return new Limit(steps, Long.MAX_VALUE, Stop.NEVER);
@@ -22,11 +22,11 @@ public record Limit(long steps, long nanos, Stop stop) {
     }
 
     /** This limit with the given cancellation signal. */
-    public Limit or(Stop earlier) {
-        return new Limit(steps, nanos, earlier);
+    public Limit withStopSignal(Stop earlier) {
+        return new Limit(steps, deadlineNanos, earlier);
     }
 
-    public boolean reached(long stepsDone) {
-        return stepsDone >= steps || stop.shouldStop() || (nanos != Long.MAX_VALUE && System.nanoTime() - nanos >= 0);
+    public boolean isReached(long stepsDone) {
+        return stepsDone >= steps || stop.shouldStop() || (deadlineNanos != Long.MAX_VALUE && System.nanoTime() - deadlineNanos >= 0);
     }
 }

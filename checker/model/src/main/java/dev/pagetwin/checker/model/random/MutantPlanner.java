@@ -28,10 +28,10 @@ record MutantPlanner(RunSchedule schedule, boolean testsRejections) {
         RandomNumbers choices = RandomNumbers.of(~seed);
         while (true) {
             // Draw one of the runs between the replays and this run.
-            long parentNumber = choices.nextLong(schedule.replays(), number);
+            long parentNumber = choices.nextLong(schedule.replayCount(), number);
             // Runs have consecutive seeds.
             long parentSeed = seed - (number - parentNumber);
-            PlannedRun parent = schedule.run(parentNumber, parentSeed);
+            PlannedRun parent = schedule.planRun(parentNumber, parentSeed);
             // Only a run with a ShortScript can be mutated. For any other run, the loop draws again.
             if (parent.script() instanceof ShortScript parentScript) {
                 return planMutantOf(parent, parentScript, choosePreset(parent, choices), seed);

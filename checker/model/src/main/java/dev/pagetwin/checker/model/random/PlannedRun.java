@@ -57,17 +57,17 @@ public record PlannedRun(
      *
      * @throws Unsupported if the run fails and its replay does not
      */
-    public RandomSearch.@Nullable Found execute(LiveRun run) {
+    public RandomSearch.@Nullable FailingRun execute(LiveRun run) {
         script.accept(run.skippingInvariantsWhileEqual());
         if (!run.hasFailed()) {
             return null;
         }
         Run replay = run.replayFailure(design);
-        return new RandomSearch.Found(preset, replay.ops(), replay.failure());
+        return new RandomSearch.FailingRun(preset, replay.ops(), replay.failure());
     }
 
     /** Like {@link #execute(LiveRun)}, on a twin of its own. */
-    public RandomSearch.@Nullable Found execute() {
+    public RandomSearch.@Nullable FailingRun execute() {
         return execute(new LiveRun(boot(RunObserver.NONE)).limitedTo(maxSteps));
     }
 }

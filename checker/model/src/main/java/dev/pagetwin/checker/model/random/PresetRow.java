@@ -11,7 +11,7 @@ public record PresetRow(String preset, long runs, long steps, long nanos) implem
 
     /** Whether the row is that of a machine of real size. */
     public boolean isStress() {
-        return preset.startsWith(StressSize.PREFIX);
+        return preset.startsWith(StressSize.PRESET_NAME_PREFIX);
     }
 
     /** Steps a second, or 0 if there was no time to take any. */

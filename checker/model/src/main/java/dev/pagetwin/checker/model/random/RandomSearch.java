@@ -43,7 +43,7 @@ public final class RandomSearch {
     /** The totals so far, by the name of the preset. */
     private final Map<String, PresetRow> rows = new LinkedHashMap<>();
 
-    private Consumer<Found> onUnwanted = failure -> {};
+    private Consumer<FailingRun> onUnwanted = failure -> {};
 
     /** The number of runs so far, which is also the number of the next run. */
     private long runs;
@@ -51,14 +51,14 @@ public final class RandomSearch {
     private int failedReplays;
 
     /** A failing run before shrinking: its machine, its steps, and how the design diverged from the specification. */
-    public record Found(Preset preset, List<Op> ops, Divergence divergence) {
+    public record FailingRun(Preset preset, List<Op> ops, Divergence divergence) {
         /**
          * Runs the same steps on the reference implementation, and returns its failure, or null if it passes. Every
          * design builds on the reference's code, so a bug in that code is best shown without the design.
          */
-        public @Nullable Found onReference() {
+        public @Nullable FailingRun failureOnReference() {
             Run run = Run.of(preset.bounds(), Designs.reference(), Compare.STATE, ops);
-            return run.divergence() == null ? null : new Found(preset, run.ops(), run.failure());
+            return run.divergence() == null ? null : new FailingRun(preset, run.ops(), run.failure());
         }
     }
 
@@ -68,7 +68,7 @@ public final class RandomSearch {
      * @throws BadInput if the preset does not apply to the design
      */
     public RandomSearch(Preset preset, Design design, Compare compare) {
-        this(RunSchedule.ofExactly(design, compare, preset), BatchWorkers.threads(1));
+        this(RunSchedule.forSinglePreset(design, compare, preset), BatchWorkers.threads(1));
     }
 
     /** Creates a search that starts at run 0. */
@@ -81,12 +81,12 @@ public final class RandomSearch {
     }
 
     /** From now on, calls the listener with each unwanted failure, in the order of the runs. */
-    public void onUnwanted(Consumer<Found> listener) {
+    public void setUnwantedFailureListener(Consumer<FailingRun> listener) {
         onUnwanted = listener;
     }
 
     /** Returns the first diverging run, or null at the limit. Call again to continue. */
-    public @Nullable Found run(long seed, Limit limit, Progress progress) {
+    public @Nullable FailingRun run(long seed, Limit limit, Progress progress) {
         return run(seed, limit, progress, found -> true);
     }
 
@@ -98,8 +98,8 @@ public final class RandomSearch {
      * @throws BadInput if the design throws while it boots
      * @throws Unsupported if a failure does not repeat
      */
-    public @Nullable Found run(long seed, Limit limit, Progress progress, Predicate<Found> wanted) {
-        Found failedReplay = replaySeededBugs(seed, limit, progress, wanted);
+    public @Nullable FailingRun run(long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
+        FailingRun failedReplay = replaySeededBugs(seed, limit, progress, wanted);
         if (failedReplay != null) {
             return failedReplay;
         }
@@ -107,11 +107,11 @@ public final class RandomSearch {
     }
 
     /** Executes the replays that are still due, on the caller's thread. Returns the first wanted failure, or null. */
-    private @Nullable Found replaySeededBugs(long seed, Limit limit, Progress progress, Predicate<Found> wanted) {
-        while (runs < schedule.replays() && !limit.stop().shouldStop()) {
+    private @Nullable FailingRun replaySeededBugs(long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
+        while (runs < schedule.replayCount() && !limit.stop().shouldStop()) {
             progress.at("replaying seeded bugs", 0, limit.steps());
-            int count = (int) Math.min(RUNS_PER_BATCH, schedule.replays() - runs);
-            RunBatch.Executed replays = new RunBatch(seed, runs, count, /* maxSteps= */ Long.MAX_VALUE)
+            int count = (int) Math.min(RUNS_PER_BATCH, schedule.replayCount() - runs);
+            RunBatch.BatchResult replays = new RunBatch(seed, runs, count, /* maxSteps= */ Long.MAX_VALUE)
                     .execute(schedule, found -> {
                         failedReplays++;
                         return wanted.test(found);
@@ -126,16 +126,16 @@ public final class RandomSearch {
     }
 
     /** Hands rounds of batches to the workers. Returns the first wanted failure, or null at the limit. */
-    private @Nullable Found executeBatches(long seed, Limit limit, Progress progress, Predicate<Found> wanted) {
+    private @Nullable FailingRun executeBatches(long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
         long stepsBefore = coverage.steps();
         // The first round starts even if the replays have used up a short time limit.
         boolean isFirstRound = limit.steps() > 0 && !limit.stop().shouldStop();
-        while (isFirstRound || !limit.reached(coverage.steps() - stepsBefore)) {
+        while (isFirstRound || !limit.isReached(coverage.steps() - stepsBefore)) {
             isFirstRound = false;
             long stepsSpent = coverage.steps() - stepsBefore;
             List<RunBatch> batches = nextBatches(seed, limit.steps() - stepsSpent);
-            for (Supplier<RunBatch.Executed> result : workers.execute(batches, wanted, schedule)) {
-                RunBatch.Executed executed = result.get();
+            for (Supplier<RunBatch.BatchResult> result : workers.execute(batches, wanted, schedule)) {
+                RunBatch.BatchResult executed = result.get();
                 addToTotals(executed.tested());
                 executed.unwanted().forEach(onUnwanted);
                 progress.at(Phrases.count(coverage.steps(), "step"), coverage.steps() - stepsBefore, limit.steps());
@@ -158,7 +158,7 @@ public final class RandomSearch {
             long firstRun = runs + (long) RUNS_PER_BATCH * batches.size();
             RunBatch batch = new RunBatch(seed, firstRun, RUNS_PER_BATCH, stepsLeft);
             for (int i = 0; i < batch.runs(); i++) {
-                worstCaseSteps += batch.run(schedule, i).maxSteps();
+                worstCaseSteps += batch.planRun(schedule, i).maxSteps();
             }
             if (worstCaseSteps > stepsLeft && !batches.isEmpty()) {
                 break;
@@ -168,16 +168,16 @@ public final class RandomSearch {
         return batches;
     }
 
-    private void addToTotals(RunBatch.Tested tested) {
+    private void addToTotals(RunBatch.BatchTotals tested) {
         runs += tested.runs();
         coverage.add(tested.coverage());
         tested.rows().forEach(row -> rows.merge(row.preset(), row, PresetRow::plus));
     }
 
     /** Adds what another search has tested to the coverage and the rows. */
-    public void add(RandomSearch other) {
+    public void addTotalsOf(RandomSearch other) {
         // The other search's runs are not added, because the count of runs also numbers this search's next run.
-        addToTotals(new RunBatch.Tested(/* runs= */ 0, other.coverage, other.rows()));
+        addToTotals(new RunBatch.BatchTotals(/* runs= */ 0, other.coverage, other.rows()));
     }
 
     /** The coverage so far. */

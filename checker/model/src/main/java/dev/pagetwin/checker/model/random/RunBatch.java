@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record RunBatch(long seed, long first, int runs, long maxSteps) implements Serializable {
     /** What the runs of a batch have tested. */
-    public record Tested(int runs, Coverage coverage, List<PresetRow> rows) implements Serializable {}
+    public record BatchTotals(int runs, Coverage coverage, List<PresetRow> rows) implements Serializable {}
 
     /**
      * The result of a batch.
@@ -28,11 +28,11 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
      * @param unwanted the failures that the batch went on past
      * @param found the failure of the last run, which ended the batch, or null
      */
-    public record Executed(Tested tested, List<RandomSearch.Found> unwanted, RandomSearch.@Nullable Found found) {}
+    public record BatchResult(BatchTotals tested, List<RandomSearch.FailingRun> unwanted, RandomSearch.@Nullable FailingRun found) {}
 
     /** The run with this index in the batch. */
-    PlannedRun run(RunSchedule schedule, int index) {
-        return schedule.run(first + index, seedOfRun(seed, first + index));
+    PlannedRun planRun(RunSchedule schedule, int index) {
+        return schedule.planRun(first + index, seedOfRun(seed, first + index));
     }
 
     /** The seed of the run with this number in a search. */
@@ -41,17 +41,17 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
     }
 
     /** Executes the runs, up to the first failure that is wanted. */
-    public Executed execute(RunSchedule schedule, Predicate<RandomSearch.Found> wanted) {
+    public BatchResult execute(RunSchedule schedule, Predicate<RandomSearch.FailingRun> wanted) {
         Coverage coverage = new Coverage();
         List<PresetRow> rows = new ArrayList<>();
-        List<RandomSearch.Found> unwanted = new ArrayList<>();
-        RandomSearch.Found found = null;
+        List<RandomSearch.FailingRun> unwanted = new ArrayList<>();
+        RandomSearch.FailingRun found = null;
         while (found == null && rows.size() < runs && coverage.steps() < maxSteps) {
             long startNanos = System.nanoTime();
-            PlannedRun planned = run(schedule, rows.size());
+            PlannedRun planned = planRun(schedule, rows.size());
             Twin twin = planned.boot(coverage);
             LiveRun run = new LiveRun(twin).limitedTo(Math.min(planned.maxSteps(), maxSteps - coverage.steps()));
-            RandomSearch.Found failure = planned.execute(run);
+            RandomSearch.FailingRun failure = planned.execute(run);
             planned.design().runEnded(/* passed= */ failure == null);
             twin.reportCoverage();
             rows.add(new PresetRow(planned.preset().name(), 1, run.ops().size(), System.nanoTime() - startNanos));
@@ -61,6 +61,6 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
                 unwanted.add(failure);
             }
         }
-        return new Executed(new Tested(rows.size(), coverage, rows), unwanted, found);
+        return new BatchResult(new BatchTotals(rows.size(), coverage, rows), unwanted, found);
     }
 }

@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
  * Thread-safe.
  *
  * <p>A preset is a machine size with a set of allowed operations. A seeded bug is a known bug whose counterexample is
- * shipped with the checker. {@link #run} picks the first of these kinds of run that is due:
+ * shipped with the checker. {@link #planRun} picks the first of these kinds of run that is due:
  *
  * <ol>
  *   <li>A <em>replay</em> of a seeded bug's steps, planned by {@link BugReplayPlanner}. All replays come first.
@@ -37,7 +37,7 @@ import java.util.stream.IntStream;
  * <p>Some short runs are <em>mutants</em>, which vary the steps of an earlier short run: see {@link MutantPlanner}. The
  * {@link ShortRunPlanner} plans the other short runs. Among these, a <em>fresh</em> run takes random steps from boot.
  *
- * <p>{@link #run} goes down the list, and at each kind subtracts the earlier runs of that kind from the run's number.
+ * <p>{@link #planRun} goes down the list, and at each kind subtracts the earlier runs of that kind from the run's number.
  * For example, if run 100 follows 60 replays and 4 stress runs, then 36 remains. That number decides whether an
  * exhaustive run is due. Every run ends by reading back and freeing all memory.
  */
@@ -87,7 +87,7 @@ public final class RunSchedule {
      *
      * @throws BadInput if the preset does not apply to the design
      */
-    static RunSchedule ofExactly(Design design, Compare compare, Preset preset) {
+    static RunSchedule forSinglePreset(Design design, Compare compare, Preset preset) {
         return new RunSchedule(
                 design,
                 compare,
@@ -98,7 +98,7 @@ public final class RunSchedule {
     }
 
     /** Plans a full search, but takes only the presets and seeded bugs whose preset is relevant to the design. */
-    public static RunSchedule focused(Design design, Compare compare, Predicate<Preset> isRelevant) {
+    public static RunSchedule forPresetsMatching(Design design, Compare compare, Predicate<Preset> isRelevant) {
         List<SeededBugRun> bugRuns = SeededBugRun.committed().stream()
                 .filter(bugRun -> isRelevant.test(bugRun.preset()))
                 .toList();
@@ -178,7 +178,7 @@ public final class RunSchedule {
     }
 
     /** The number of seeded bugs that apply. The runs below this number replay them. */
-    public int replays() {
+    public int replayCount() {
         return replayStarts.size();
     }
 
@@ -187,23 +187,23 @@ public final class RunSchedule {
      *
      * @param seed the seed of this run. The runs of one search have consecutive seeds: see {@link RunBatch#seedOfRun}
      */
-    public PlannedRun run(long number, long seed) {
-        if (number < replays()) {
+    public PlannedRun planRun(long number, long seed) {
+        if (number < replayCount()) {
             return BugReplayPlanner.plan(design, compare, replayStarts.get((int) number));
         }
-        long afterReplays = number - replays();
+        long afterReplays = number - replayCount();
         // runsAmong(n) counts the stress runs among the first n runs after the replays. If that count rises when this
         // run is included, then this run is a stress run.
-        long stressRuns = stressLaps.runsAmong(afterReplays);
-        boolean isStressRunDue = stressLaps.runsAmong(afterReplays + 1) > stressRuns;
+        long stressRuns = stressLaps.stressRunsAmongFirst(afterReplays);
+        boolean isStressRunDue = stressLaps.stressRunsAmongFirst(afterReplays + 1) > stressRuns;
         if (isStressRunDue) {
-            return stressRun(stressRuns, seed);
+            return planStressRun(stressRuns, seed);
         }
         long nonStressRuns = afterReplays - stressRuns;
         long exhaustiveDone = exhaustiveRunsBefore(nonStressRuns);
         boolean isExhaustiveRunDue = exhaustiveRunsBefore(nonStressRuns + 1) > exhaustiveDone;
         if (isExhaustiveRunDue) {
-            return exhaustiveRun(exhaustiveDone);
+            return planExhaustiveRun(exhaustiveDone);
         }
         long shortRuns = nonStressRuns - exhaustiveDone;
         if (!mutates) {
@@ -221,15 +221,15 @@ public final class RunSchedule {
      * Plans a short run that draws single steps. So it is neither a mutant nor an {@link ActivityRun}, which draws
      * whole activities such as a swap-out. {@code index} counts only short runs of this kind.
      */
-    public PlannedRun shortRun(long index, long seed) {
+    public PlannedRun planShortRun(long index, long seed) {
         return shortRunPlanner.planSingleSteps(index, seed);
     }
 
     /** The run with this number in the search for a {@link ShorterFailure}: only random runs, and many stress runs. */
-    PlannedRun retry(long number, long seed) {
+    PlannedRun planRetry(long number, long seed) {
         boolean isStressRunDue = hasStressRuns() && number % RETRIES_PER_STRESS_RUN == 0;
         long stressTurn = number / RETRIES_PER_STRESS_RUN;
-        return isStressRunDue ? stressRun(stressTurn, seed) : shortRunPlanner.plan(number - stressTurn, seed);
+        return isStressRunDue ? planStressRun(stressTurn, seed) : shortRunPlanner.plan(number - stressTurn, seed);
     }
 
     /**
@@ -247,7 +247,7 @@ public final class RunSchedule {
     }
 
     /** Plans the exhaustive run that follows {@code turn} other exhaustive runs. */
-    private PlannedRun exhaustiveRun(long turn) {
+    private PlannedRun planExhaustiveRun(long turn) {
         int index = (int) (turn * PRIME_STRIDE % exhaustiveRuns.size());
         ExhaustiveRun cases = exhaustiveRuns.get(index);
         return new PlannedRun(
@@ -259,16 +259,16 @@ public final class RunSchedule {
      *
      * @throws NoSuchElementException if the design has no such stress run
      */
-    public PlannedRun stressRun(Predicate<Preset> wanted, long seed) {
+    public PlannedRun planStressRun(Predicate<Preset> wanted, long seed) {
         return IntStream.range(0, stressLaps.runsPerLap())
-                .mapToObj(turn -> stressRun(turn, seed))
+                .mapToObj(turn -> planStressRun(turn, seed))
                 .filter(stressRun -> wanted.test(stressRun.preset()))
                 .findFirst()
                 .orElseThrow();
     }
 
     /** Plans the stress run that follows {@code turn} other stress runs. */
-    private PlannedRun stressRun(long turn, long seed) {
+    private PlannedRun planStressRun(long turn, long seed) {
         StressSize size = stressLaps.sizeOfRun(turn);
         // The first lap keeps the preset's own CPU model, which is the strictest. Later laps draw a model from ~seed,
         // so that the choice is independent of the steps.
@@ -293,13 +293,13 @@ public final class RunSchedule {
 
     /** Summarises what a search has tested once it has executed the first {@code runs} runs of this schedule. */
     public ScheduleProgress progressAfter(long runs) {
-        long afterReplays = Math.max(0, runs - replays());
-        long stressRuns = stressLaps.runsAmong(afterReplays);
+        long afterReplays = Math.max(0, runs - replayCount());
+        long stressRuns = stressLaps.stressRunsAmongFirst(afterReplays);
         long nonStressRuns = afterReplays - stressRuns;
         long exhaustiveDone = exhaustiveRunsBefore(nonStressRuns);
         long shortRuns = nonStressRuns - exhaustiveDone;
         ScheduleProgress.RunCounts done =
-                new ScheduleProgress.RunCounts(Math.min(runs, replays()), stressRuns, exhaustiveDone, shortRuns);
-        return new ScheduleProgress(done, replays(), stressLaps, exhaustiveRuns, shortRunPlanner.sweepCount());
+                new ScheduleProgress.RunCounts(Math.min(runs, replayCount()), stressRuns, exhaustiveDone, shortRuns);
+        return new ScheduleProgress(done, replayCount(), stressLaps, exhaustiveRuns, shortRunPlanner.sweepCount());
     }
 }

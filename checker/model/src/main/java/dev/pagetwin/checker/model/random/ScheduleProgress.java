@@ -58,7 +58,7 @@ public final class ScheduleProgress {
             return "only " + executed.stressRuns() + " of " + machines + " machines, since the search was short";
         }
         return Phrases.count(executed.stressRuns(), "run") + " on " + machines + " machines, "
-                + StressSize.describe(stressLaps.lap(0));
+                + StressSize.describe(stressLaps.sizesOfLap(0));
     }
 
     /** Says which cases the search has tested exhaustively. */

@@ -20,7 +20,7 @@ import java.util.Set;
  */
 public record SeededBugRun(Preset preset, List<Op> ops) {
     /** Takes the steps and bounds of a counterexample. If its preset is unknown, every operation is allowed. */
-    public static SeededBugRun of(Counterexample cex) {
+    public static SeededBugRun fromCounterexample(Counterexample cex) {
         Preset named = Presets.named(cex.preset());
         Preset preset = named == null
                 ? new Preset(cex.preset(), cex.title(), cex.bounds(), Preset.MORE, Set.of())
@@ -43,7 +43,7 @@ public record SeededBugRun(Preset preset, List<Op> ops) {
                 Path file =
                         Counterexamples.bundled().resolve(bug.category()).resolve(bug.id() + Counterexamples.EXTENSION);
                 try {
-                    bugRuns.add(of(Counterexamples.load(file)));
+                    bugRuns.add(fromCounterexample(Counterexamples.load(file)));
                 } catch (IOException | CexException e) {
                     throw new IllegalStateException("cannot read " + file, e);
                 }

@@ -18,7 +18,7 @@ public record ShortScript(
         implements Consumer<LiveRun> {
     @Override
     public void accept(LiveRun run) {
-        takeSteps(run).end();
+        takeSteps(run).takeCleanupSteps();
     }
 
     /**
@@ -34,9 +34,9 @@ public record ShortScript(
         ShortRun shortRun = new ShortRun(generator.get(), run, seed, testsRejections);
         List<Op> steps = original.get();
         if (steps.isEmpty()) {
-            shortRun.fromBoot();
+            shortRun.takeStepsFromBoot();
         } else {
-            shortRun.around(steps);
+            shortRun.varyOriginal(steps);
         }
         return shortRun;
     }

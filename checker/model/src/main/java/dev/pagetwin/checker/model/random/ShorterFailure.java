@@ -18,17 +18,17 @@ public final class ShorterFailure {
      * The shortest wanted failure of fewer than {@code steps} steps that is found within the limit, or null. Each run
      * is cut off below the shortest failure so far, so later runs cost less.
      */
-    public static RandomSearch.@Nullable Found search(
-            RunSchedule schedule, long seed, int steps, Predicate<RandomSearch.Found> wanted, Limit limit) {
-        RandomSearch.Found shortest = null;
+    public static RandomSearch.@Nullable FailingRun search(
+            RunSchedule schedule, long seed, int steps, Predicate<RandomSearch.FailingRun> wanted, Limit limit) {
+        RandomSearch.FailingRun shortest = null;
         int stepLimit = steps - 1;
         long stepsDone = 0;
-        for (long number = 0; stepLimit > 0 && !limit.reached(stepsDone); number++) {
-            PlannedRun planned = schedule.retry(number, RunBatch.seedOfRun(~seed, number));
+        for (long number = 0; stepLimit > 0 && !limit.isReached(stepsDone); number++) {
+            PlannedRun planned = schedule.planRetry(number, RunBatch.seedOfRun(~seed, number));
             int cutOff = Math.min(stepLimit, planned.maxSteps());
             try {
                 LiveRun run = new LiveRun(planned.boot(RunObserver.NONE)).limitedTo(cutOff);
-                RandomSearch.Found found = planned.execute(run);
+                RandomSearch.FailingRun found = planned.execute(run);
                 stepsDone += Math.max(1, run.ops().size());
                 if (found != null && found.ops().size() <= stepLimit && wanted.test(found)) {
                     shortest = found;

@@ -42,7 +42,7 @@ final class StressLaps {
     }
 
     /** The number of stress runs among the first so many runs after the replays of seeded bugs. */
-    long runsAmong(long afterReplays) {
+    long stressRunsAmongFirst(long afterReplays) {
         long lapStart = design.hasOnlyHooks() ? 0 : RUNS_BEFORE_FIRST_LAP_OF_CORE_MM;
         long lapEnd = lapStart + RUNS_IN_FIRST_LAP;
         if (runsPerLap == 0 || afterReplays <= lapEnd) {
@@ -54,14 +54,14 @@ final class StressLaps {
 
     /** The machine of the stress run with this index, from 0. */
     StressSize sizeOfRun(long index) {
-        List<StressSize> sizes = lap(index / runsPerLap);
+        List<StressSize> sizes = sizesOfLap(index / runsPerLap);
         long indexInLap = index % runsPerLap;
         // A later lap may have fewer machines than the first.
         return sizes.get((int) (indexInLap % sizes.size()));
     }
 
     /** The machines of the lap with this number, from 0. */
-    List<StressSize> lap(long number) {
+    List<StressSize> sizesOfLap(long number) {
         return laps.computeIfAbsent(number, lap -> sizesFor(design, lap));
     }
 

@@ -62,7 +62,7 @@ class BugCatalogueTest {
             assertThat(bug.title()).as(bug.id()).isNotBlank();
             assertThat(bug.origin()).as(bug.id()).isNotBlank();
             assertThat(Presets.named(bug.preset())).as(bug.id()).isNotNull();
-            assertThat(bug.mustBreak()).as(bug.id()).isSubsetOf(properties());
+            assertThat(bug.propertiesToBreak()).as(bug.id()).isSubsetOf(properties());
             assertThat(SeededBugs.named(bug.id())).isSameAs(bug);
         }
     }
@@ -76,7 +76,7 @@ class BugCatalogueTest {
                     var preset = Objects.requireNonNull(Presets.named(bug.preset()));
                     var search = new RandomSearch(preset, bug.design(), bug.compare());
                     var found =
-                            search.run(79, Limit.ofSteps(BUDGET), Progress.NONE, run -> bug.shownBy(run.divergence()));
+                            search.run(79, Limit.ofSteps(BUDGET), Progress.NONE, run -> bug.isShownBy(run.divergence()));
                     assertThat(found).as("not found in " + BUDGET + " steps").isNotNull();
                 }));
     }

@@ -43,7 +43,7 @@ class BugsByRefinementTest {
     private static Divergence search(SeededBug bug) {
         RunSchedule schedule =
                 new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.forRandomTests(), SeededBugRun.committed());
-        RandomSearch.Found found = new RandomSearch(schedule, BatchWorkers.threads(1))
+        RandomSearch.FailingRun found = new RandomSearch(schedule, BatchWorkers.threads(1))
                 .run(1, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE);
         assertThat(found).as(bug.id()).isNotNull();
         return found.divergence();

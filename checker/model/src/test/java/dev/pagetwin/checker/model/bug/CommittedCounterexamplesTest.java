@@ -43,7 +43,7 @@ class CommittedCounterexamplesTest {
                 .map(bug -> DynamicTest.dynamicTest(bug.id(), () -> {
                     CexFile file = Counterexamples.read(bug.file());
                     Counterexample cex = file.counterexample();
-                    FailureIdentity keep = new FailureIdentity(cex.divergence().failure(), bug.mustBreak());
+                    FailureIdentity keep = new FailureIdentity(cex.divergence().failure(), bug.propertiesToBreak());
                     assertThat(bug.file()).hasFileName(cex.id() + Counterexamples.EXTENSION);
                     assertThat(file.text()).isEqualTo(Counterexamples.print(cex));
                     assertThat(new Replay(Run::of).findings(file, bug.design(), Designs.reference(), keep))
@@ -59,7 +59,7 @@ class CommittedCounterexamplesTest {
                     assertThat(cex.bug()).isEqualTo(bug.id());
                     assertThat(Presets.named(cex.preset())).isNotNull();
                     assertThat(cex.compare()).isEqualTo(bug.compare());
-                    assertThat(bug.shownBy(cex.divergence())).isTrue();
+                    assertThat(bug.isShownBy(cex.divergence())).isTrue();
                     assertThat(cex.why()).doesNotContain("Not explained");
                 }));
     }

@@ -21,6 +21,6 @@ class BugsExploredLargeTest {
                 bug.design(), Compare.STATE, bug, BugsExploredTest.preset(bug), BugsExploredTest.found(bug));
         assertThat(plain.steps()).hasSize(bug.shortest());
         assertThat(plain.minimal().text()).isEqualTo(bug.shortest() + " steps, shortest possible");
-        assertThat(bug.shownBy(plain.divergence())).isTrue();
+        assertThat(bug.isShownBy(plain.divergence())).isTrue();
     }
 }

@@ -41,7 +41,7 @@ class BugsExploredTest {
     void aBugIsFoundInAsManyStepsAsTheCatalogueSays(SeededBug bug) throws IOException {
         Run again = Run.of(preset(bug).bounds(), bug.design(), Compare.STATE, found(bug));
         assertThat(again.ops()).hasSize(bug.shortest());
-        assertThat(bug.shownBy(again.divergence())).isTrue();
+        assertThat(bug.isShownBy(again.divergence())).isTrue();
     }
 
     /** The shortest run that shows the bug; the catalogue says how long it is. */
@@ -52,7 +52,7 @@ class BugsExploredTest {
                         races ? preset(bug) : preset(bug).withoutRaces(),
                         bug.design(),
                         bug.design().savesTagsBySlot())
-                .onlyMatching(bug::shownBy)
+                .onlyMatching(bug::isShownBy)
                 .withDepthLimit(steps);
         List<Op> failing = Exploration.run(question, Options.defaults()).failingSteps();
         assertThat(failing).as(bug.id()).isNotNull().hasSize(steps);
@@ -64,7 +64,7 @@ class BugsExploredTest {
         for (String id : List.of("cow-reuses-shared-page", "free-keeps-flag", "failed-save-leaks-tags")) {
             SeededBug bug = Objects.requireNonNull(SeededBugs.named(id));
             ExplorationSettings off = ExplorationSettings.wholePreset(preset(bug), bug.design(), /* symmetry= */ false)
-                    .onlyMatching(bug::shownBy);
+                    .onlyMatching(bug::isShownBy);
             assertThat(Exploration.run(off, Options.defaults()).failingSteps()).as(id).hasSize(bug.shortest());
         }
     }
@@ -74,12 +74,12 @@ class BugsExploredTest {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("fork-keeps-write"));
         List<Op> failing = Objects.requireNonNull(Exploration.run(
                         ExplorationSettings.wholePreset(preset(bug), bug.design(), /* symmetry= */ true)
-                                .onlyMatching(bug::shownBy),
+                                .onlyMatching(bug::isShownBy),
                         Options.defaults())
                 .failingSteps());
         Counterexample shortest = ExhaustiveTraceSimplifier.toCounterexample(bug.design(), Compare.STATE, bug, preset(bug), failing);
         assertThat(shortest.minimal().text()).isEqualTo(bug.shortest() + " steps, shortest possible");
-        assertThat(bug.shownBy(shortest.divergence())).isTrue();
+        assertThat(bug.isShownBy(shortest.divergence())).isTrue();
         ShortestRunProof proof = new ShortestRunProof(shortest, bug.design());
         ExplorationResult answer = Exploration.run(proof.searchForShorterRun(true), Options.defaults());
         assertThat(answer.failingSteps()).isNull();

@@ -177,10 +177,10 @@ class LivenessTest {
     void descentAndSymmetryAgreeWithACheckOfEveryState(SeededBug bug) throws IOException {
         Preset preset = Presets.get(bug.preset());
         ExplorationSettings reduced = ExplorationSettings.wholePreset(preset, bug.design(), /* symmetry= */ true)
-                .onlyMatching(bug::shownBy)
+                .onlyMatching(bug::isShownBy)
                 .withDepthLimit(bug.shortest() + 4);
         List<Op> trace = explore(reduced).failingSteps();
-        assertThat(bug.shownBy(Run.of(preset.bounds(), bug.design(), Compare.PROGRESS, trace)
+        assertThat(bug.isShownBy(Run.of(preset.bounds(), bug.design(), Compare.PROGRESS, trace)
                         .divergence()))
                 .isTrue();
         assertThat(Exploration.run(reduced, Options.defaults().withWorkers(5)).failingSteps())
@@ -188,7 +188,7 @@ class LivenessTest {
 
         ExplorationSettings full = ExplorationSettings.wholePreset(preset, bug.design(), /* symmetry= */ false)
                 .withCompare(Compare.PROGRESS)
-                .onlyMatching(bug::shownBy)
+                .onlyMatching(bug::isShownBy)
                 .withDepthLimit(trace.size());
         // The committed file may be shorter, by steps that the preset disables.
         assertThat(explore(full).failingSteps()).hasSizeBetween(bug.shortest(), trace.size());

@@ -50,9 +50,9 @@ class RandomSearchTest {
     void sameSeedGivesTheSameTraceAndAnotherSeedAnother() {
         for (Preset preset : Presets.forRandomTests()) {
             Machine boot = Machine.boot(preset.bounds());
-            List<Op> trace = new Generator(preset).trace(boot, 7);
-            assertThat(new Generator(preset).trace(boot, 7)).isEqualTo(trace);
-            assertThat(new Generator(preset).trace(boot, 8)).isNotEqualTo(trace);
+            List<Op> trace = new Generator(preset).stepsOnSpecification(boot, 7);
+            assertThat(new Generator(preset).stepsOnSpecification(boot, 7)).isEqualTo(trace);
+            assertThat(new Generator(preset).stepsOnSpecification(boot, 8)).isNotEqualTo(trace);
         }
     }
 
@@ -64,7 +64,7 @@ class RandomSearchTest {
         Preset preset = Objects.requireNonNull(Presets.named(bug.preset()));
         RandomSearch search = new RandomSearch(preset, bug.design(), Compare.RESULTS);
         for (int i = 0; i < 200; i++) {
-            RandomSearch.Found found = search.run(1, Limit.ofSteps(100), Progress.NONE);
+            RandomSearch.FailingRun found = search.run(1, Limit.ofSteps(100), Progress.NONE);
             if (found != null) {
                 Run again = Run.of(preset.bounds(), bug.design(), Compare.RESULTS, found.ops());
                 assertThat(again.divergence()).isEqualTo(found.divergence());

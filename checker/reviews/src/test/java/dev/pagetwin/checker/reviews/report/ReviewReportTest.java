@@ -22,7 +22,7 @@ class ReviewReportTest {
     void committedFailuresAreAnsweredBeforeAnySearchAndAnInterruptIsInconclusive() {
         Review review = Review.named("adi");
         List<Concern> committed = review.concerns().stream()
-                .filter(concern -> concern.bug() != null && concern.bug().committed() != null)
+                .filter(concern -> concern.bug() != null && concern.bug().committedCounterexample() != null)
                 .toList();
         List<Concern> answered = new ArrayList<>();
         ReviewAnswerer answers =

@@ -80,7 +80,7 @@ final class ReplayCommand extends TargetCommand {
     public Integer call() {
         target.chooseTarget(this);
         target.acceptAnyCoverage(this);
-        List<Path> inputs = CexFiles.files(files);
+        List<Path> inputs = CexFiles.expandToFiles(files);
         hasOneFile = inputs.size() == 1;
         if (target.bootsKernel()) {
             rejectOptions("on a kernel, where every file is listed", "--verbose");

@@ -89,7 +89,7 @@ final class ShowCommand extends Command {
         if (given.toString().endsWith(Litmus.EXTENSION)) {
             throw new BadInput(given + ": a litmus test needs --serve; pagetwin linux run prints its outcomes");
         }
-        CexFiles.Input input = CexFiles.input(given);
+        CexFiles.Input input = CexFiles.readUnparsed(given);
         StepShow steps = outputs.of(this);
         Output.checkWritableFile("--c", reproducerFile);
         KernelCex kernelCex = KernelMail.find(input.name(), input.bytes());
@@ -109,7 +109,7 @@ final class ShowCommand extends Command {
             rejectOptions("with --json, --quiet or --c, which do not run the steps", DESIGN_OPTIONS);
         }
         // Translate first, so that steps without a C translation are rejected before anything is printed.
-        String source = reproducerFile == null ? "" : reproducerSource(input.steps());
+        String source = reproducerFile == null ? "" : reproducerSource(input.parseSteps());
         if (!onlyReproducer || outputs.json()) {
             Design design = selectedDesign();
             steps.show(given, input, design, comparison.of(design));

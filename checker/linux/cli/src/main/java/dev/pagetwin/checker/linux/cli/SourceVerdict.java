@@ -68,7 +68,7 @@ final class SourceVerdict {
     }
 
     /** Whether the base has this failure too, or the {@code --baseline} file accepts it. The answer is recorded. */
-    private boolean isInheritedOrAccepted(SourceDesign tested, RandomSearch.Found found) {
+    private boolean isInheritedOrAccepted(SourceDesign tested, RandomSearch.FailingRun found) {
         InheritedFailures inherited = tested.inheritedFailures();
         if (inherited != null && inherited.recordIfInherited(found.preset().bounds(), compare, found.ops(), found.divergence())) {
             return true;

@@ -51,7 +51,7 @@ class CommittedFilesTest {
 
     @Test
     void showFitsItsWidth() {
-        assertThat(CexFiles.below(SYSCALLS)).isNotEmpty().allSatisfy(file -> {
+        assertThat(CexFiles.listFilesBelow(SYSCALLS)).isNotEmpty().allSatisfy(file -> {
             CliRun result = LinuxCli.of("show", file);
 
             assertThat(result.code()).isEqualTo(ExitCode.PASS);

@@ -81,7 +81,7 @@ class KernelFilesTest {
         return check(unused -> true, files);
     }
 
-    private String check(Predicate<RandomSearch.Found> wanted, String... files) throws SourceException {
+    private String check(Predicate<RandomSearch.FailingRun> wanted, String... files) throws SourceException {
         List<Path> sources = Stream.of(files).map(tree.resolve("arch")::resolve).toList();
         SourceDesign design = SourceDesign.of(new SourceDesign.Request(sources, tree, null));
         List<Preset> presets = Presets.forRandomTests().stream()
@@ -91,7 +91,7 @@ class KernelFilesTest {
         assertThat(presets).isNotEmpty();
         for (Preset preset : presets) {
             RandomSearch search = new RandomSearch(preset, design, Compare.STATE);
-            RandomSearch.Found found = search.run(0, Limit.ofSteps(100_000 / presets.size()), Progress.NONE, wanted);
+            RandomSearch.FailingRun found = search.run(0, Limit.ofSteps(100_000 / presets.size()), Progress.NONE, wanted);
             if (found != null) {
                 return new RandomFailureShrinker(0, Stop.NEVER)
                         .shrink(design, Compare.STATE, found)

@@ -31,10 +31,10 @@ public final class KernelInputs {
      * @throws BadInput if it cannot be read or parsed
      */
     public static KernelInput read(Path file) {
-        CexFiles.Input input = CexFiles.input(file);
+        CexFiles.Input input = CexFiles.readUnparsed(file);
         KernelCex calls = KernelMail.find(input.name(), input.bytes());
         return calls == null
-                ? new KernelInput.Steps(input.name(), input.steps().counterexample())
+                ? new KernelInput.Steps(input.name(), input.parseSteps().counterexample())
                 : new KernelInput.Calls(input.name(), calls);
     }
 }

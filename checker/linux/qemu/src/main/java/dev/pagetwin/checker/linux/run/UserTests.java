@@ -62,7 +62,7 @@ public record UserTests(
             if (program.isPresent()) {
                 programs.add(program.get());
             } else {
-                litmusFiles.addAll(litmusFiles(CexFiles.named(argument)));
+                litmusFiles.addAll(litmusFiles(CexFiles.resolveArgument(argument)));
             }
         }
         List<Litmus> litmus = litmusFiles.stream().map(LitmusFiles::read).toList();
@@ -98,7 +98,7 @@ public record UserTests(
     }
 
     private static List<Path> litmusFiles(Path path) {
-        return Files.isDirectory(path) ? CexFiles.below(path, Litmus.EXTENSION) : List.of(path);
+        return Files.isDirectory(path) ? CexFiles.listFilesBelow(path, Litmus.EXTENSION) : List.of(path);
     }
 
     public boolean isEmpty() {

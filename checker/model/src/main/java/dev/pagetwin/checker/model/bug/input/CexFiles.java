@@ -40,7 +40,7 @@ public final class CexFiles {
      * @throws BadInput if the input cannot be read, or is not a valid counterexample of model steps
      */
     public static CexFile read(Path file) {
-        return input(file).steps();
+        return readUnparsed(file).parseSteps();
     }
 
     /**
@@ -73,7 +73,7 @@ public final class CexFiles {
          *
          * @throws BadInput if the input is not a valid counterexample of model steps
          */
-        public CexFile steps() {
+        public CexFile parseSteps() {
             try {
                 return new CexFile(name, new String(bytes, StandardCharsets.UTF_8), Counterexamples.parse(name, bytes));
             } catch (CexException e) {
@@ -87,7 +87,7 @@ public final class CexFiles {
      *
      * @throws BadInput if the path is neither a readable file nor the name of a seeded bug
      */
-    public static Input input(Path file) {
+    public static Input readUnparsed(Path file) {
         if (Files.isDirectory(file)) {
             throw new BadInput(file + ": found a directory, expected a counterexample file");
         }
@@ -96,7 +96,7 @@ public final class CexFiles {
                 // Read one byte past the limit, so that the parser notices oversized input.
                 return new Input("standard input", System.in.readNBytes(Counterexamples.MAX_BYTES + 1));
             }
-            Path path = named(file);
+            Path path = resolveArgument(file);
             try (InputStream in = Files.newInputStream(path)) {
                 return new Input(path.toString(), in.readNBytes(Counterexamples.MAX_BYTES + 1));
             }
@@ -135,7 +135,7 @@ public final class CexFiles {
      *
      * @throws BadInput if {@code problem} is not null
      */
-    public static void check(CexFile file, @Nullable String problem) {
+    public static void rejectIfProblem(CexFile file, @Nullable String problem) {
         if (problem != null) {
             throw new BadInput(file.name() + ": " + problem);
         }
@@ -146,12 +146,12 @@ public final class CexFiles {
      *
      * @throws BadInput if a directory cannot be read, or holds no counterexample
      */
-    public static List<Path> files(List<Path> arguments) {
+    public static List<Path> expandToFiles(List<Path> arguments) {
         List<Path> files = new ArrayList<>();
         for (Path given : arguments) {
-            Path argument = named(given);
+            Path argument = resolveArgument(given);
             if (Files.isDirectory(argument)) {
-                files.addAll(below(argument));
+                files.addAll(listFilesBelow(argument));
             } else {
                 files.add(argument);
             }
@@ -163,7 +163,7 @@ public final class CexFiles {
      * Resolves an argument as an existing path, a seeded bug's name or a file in the project's {@code counterexamples}
      * directory, in that order. Returns the argument unchanged if it is none of these.
      */
-    public static Path named(Path argument) {
+    public static Path resolveArgument(Path argument) {
         if (Files.exists(argument)) {
             return argument;
         }
@@ -189,8 +189,8 @@ public final class CexFiles {
      *
      * @throws BadInput if a directory cannot be read, or holds no counterexample
      */
-    public static List<Path> below(Path directory) {
-        return below(directory, Counterexamples.EXTENSION);
+    public static List<Path> listFilesBelow(Path directory) {
+        return listFilesBelow(directory, Counterexamples.EXTENSION);
     }
 
     /**
@@ -198,7 +198,7 @@ public final class CexFiles {
      *
      * @throws BadInput if the directory cannot be read, or has no such file
      */
-    public static List<Path> below(Path directory, String suffix) {
+    public static List<Path> listFilesBelow(Path directory, String suffix) {
         if (!Files.isDirectory(directory)) {
             throw new BadInput(directory
                     + (Files.exists(directory)

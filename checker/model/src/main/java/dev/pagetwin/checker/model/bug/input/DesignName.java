@@ -70,7 +70,7 @@ public record DesignName(
     public Design design() {
         String id = bug;
         if (id != null) {
-            return named(id).design();
+            return requireSeededBug(id).design();
         }
         Design builtIn = Designs.named(name);
         if (builtIn != null) {
@@ -88,7 +88,7 @@ public record DesignName(
      *
      * @throws IllegalArgumentException if the id is unknown
      */
-    public static SeededBug named(String id) {
+    public static SeededBug requireSeededBug(String id) {
         SeededBug bug = SeededBugs.named(id);
         if (bug == null) {
             throw new IllegalArgumentException("no bug " + id);

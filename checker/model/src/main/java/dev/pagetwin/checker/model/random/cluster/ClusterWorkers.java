@@ -54,7 +54,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
      * @param coverage the coverage of the design's code by the job; null if that is not measured
      */
     private record Answer(
-            List<RunBatch.Tested> passed, @Nullable Serializable coverage) implements Serializable {}
+            List<RunBatch.BatchTotals> passed, @Nullable Serializable coverage) implements Serializable {}
 
     /** The batches for one worker, with what it needs to rebuild the schedule. */
     private record Job(DesignName name, List<String> presets, List<RunBatch> batches) implements Cluster.Job<Answer> {
@@ -65,10 +65,10 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
                     new ScheduleKey(design, name.compare(), presets),
                     key -> new RunSchedule(
                             design, name.compare(), PresetSelection.expandNames("--preset", presets), SeededBugRun.committed()));
-            List<RunBatch.Tested> passed = new ArrayList<>();
+            List<RunBatch.BatchTotals> passed = new ArrayList<>();
             try {
                 for (RunBatch batch : batches) {
-                    RunBatch.Executed executed = batch.execute(schedule, found -> true);
+                    RunBatch.BatchResult executed = batch.execute(schedule, found -> true);
                     if (executed.found() != null) {
                         break;
                     }
@@ -89,8 +89,8 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
 
     /** @throws UncheckedIOException if the cluster fails */
     @Override
-    public List<Supplier<RunBatch.Executed>> execute(
-            List<RunBatch> batches, Predicate<RandomSearch.Found> wanted, RunSchedule schedule) {
+    public List<Supplier<RunBatch.BatchResult>> execute(
+            List<RunBatch> batches, Predicate<RandomSearch.FailingRun> wanted, RunSchedule schedule) {
         List<Job> jobs = divideIntoJobs(batches);
         List<Answer> answers;
         try {
@@ -104,12 +104,12 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
                 design.probe().mergeCoverage(coverage);
             }
         }
-        List<Supplier<RunBatch.Executed>> results = new ArrayList<>();
+        List<Supplier<RunBatch.BatchResult>> results = new ArrayList<>();
         for (int shard = 0; shard < jobs.size(); shard++) {
             List<RunBatch> sent = jobs.get(shard).batches();
-            List<RunBatch.Tested> passed = answers.get(shard).passed();
-            for (RunBatch.Tested tested : passed) {
-                results.add(() -> new RunBatch.Executed(tested, /* unwanted= */ List.of(), /* found= */ null));
+            List<RunBatch.BatchTotals> passed = answers.get(shard).passed();
+            for (RunBatch.BatchTotals tested : passed) {
+                results.add(() -> new RunBatch.BatchResult(tested, /* unwanted= */ List.of(), /* found= */ null));
             }
             for (int i = passed.size(); i < sent.size(); i++) {
                 RunBatch batch = sent.get(i);
@@ -140,9 +140,9 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
      * Repeats, in this process, a batch that failed on a worker. Throws if it now passes, because the design is then
      * not deterministic.
      */
-    private RunBatch.Executed repeatFailure(
-            RunBatch batch, RunSchedule schedule, Predicate<RandomSearch.Found> wanted) {
-        RunBatch.Executed executed = batch.execute(schedule, wanted);
+    private RunBatch.BatchResult repeatFailure(
+            RunBatch batch, RunSchedule schedule, Predicate<RandomSearch.FailingRun> wanted) {
+        RunBatch.BatchResult executed = batch.execute(schedule, wanted);
         if (executed.found() == null && executed.unwanted().isEmpty()) {
             throw design.exceptionForUnrepeatedFailure();
         }

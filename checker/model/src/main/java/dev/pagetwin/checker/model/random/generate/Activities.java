@@ -88,7 +88,7 @@ final class Activities {
             new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ true, Profile.Device.ASYNC);
 
     /** The step limit of an activity. It suffices for a folio of four pages, and stops a goal that retries for ever. */
-    static final int MOST_STEPS = 24;
+    static final int MAX_ACTIVITY_STEPS = 24;
 
     /** The number of pages in the largest folio. */
     private final int folioPages;
@@ -114,7 +114,7 @@ final class Activities {
     /**
      * Lists every kind of activity, for each process and each folio of its range. Some may turn out to have no step.
      */
-    List<Activity> in(Machine m) {
+    List<Activity> candidatesIn(Machine m) {
         List<Activity> activities = new ArrayList<>();
         for (MmId mm : m.mms().keys()) {
             for (Kind kind : Kind.values()) {
@@ -156,7 +156,7 @@ final class Activities {
      *
      * @param steps the list to which the steps are added
      */
-    static Machine follow(Goal goal, Machine from, int limit, List<Op> steps) {
+    static Machine simulate(Goal goal, Machine from, int limit, List<Op> steps) {
         Machine m = from;
         for (int taken = 0; taken < limit; taken++) {
             Op op = goal.next(m);

@@ -129,8 +129,8 @@ public final class ActivityRun {
         Goal goal = activities.begin(new Activity(kind, mm, page), m);
         boolean suspendsEarly = random.oneIn(4);
         int folioPages = 1 << bounds.order();
-        int steps = suspendsEarly ? 1 + random.nextInt(2 + folioPages) : Activities.MOST_STEPS;
-        boolean isUnfinished = follow(goal, steps);
+        int steps = suspendsEarly ? 1 + random.nextInt(2 + folioPages) : Activities.MAX_ACTIVITY_STEPS;
+        boolean isUnfinished = takeStepsUpTo(goal, steps);
         if (isUnfinished) {
             suspended.add(goal);
         }
@@ -144,7 +144,7 @@ public final class ActivityRun {
         if (random.nextBoolean()) {
             finishAll();
         } else {
-            follow(suspended.remove(random.nextInt(suspended.size())), Activities.MOST_STEPS);
+            takeStepsUpTo(suspended.remove(random.nextInt(suspended.size())), Activities.MAX_ACTIVITY_STEPS);
         }
     }
 
@@ -158,7 +158,7 @@ public final class ActivityRun {
      * Takes at most {@code steps} steps of a goal. Returns true if it stopped at that limit, so that the goal may have
      * more.
      */
-    private boolean follow(Goal goal, int steps) {
+    private boolean takeStepsUpTo(Goal goal, int steps) {
         for (int step = 0; step < steps; step++) {
             Op op = run.isOver() ? null : goal.next(run.machine());
             if (op == null) {
@@ -182,7 +182,7 @@ public final class ActivityRun {
         // Under refinement a design may allocate differently from the reference, so any of its allocations may be
         // failed.
         boolean failsAnyAllocation = run.twin().comparison().permitsDesignChoices() && random.nextBoolean();
-        Op failing = save.withTagalloc(failsAnyAllocation ? RandomGoals.anyFailure(bounds, random) : Op.Alloc.FAILS);
+        Op failing = save.withTagalloc(failsAnyAllocation ? RandomGoals.randomAllocationFailure(bounds, random) : Op.Alloc.FAILS);
         boolean isEnabled = failing.guard(run.machine()) == null;
         return isEnabled && run.allows(failing) ? failing : op;
     }

@@ -107,7 +107,7 @@ public final class Generator {
     }
 
     /** The steps of one run on the specification alone. */
-    public List<Op> trace(Machine boot, long seed) {
+    public List<Op> stepsOnSpecification(Machine boot, long seed) {
         RandomRun randomRun = randomRun(seed);
         List<Op> ops = new ArrayList<>();
         Machine m = boot;
@@ -174,14 +174,14 @@ public final class Generator {
          * @param testsRejections whether the implementation must also show that it rejects the steps that the
          *     specification rejects
          */
-        public void take(LiveRun run, int steps, boolean testsRejections) {
+        public void takeSteps(LiveRun run, int steps, boolean testsRejections) {
             // Tell the goals how strict the comparison is, because that limits which failures they may inject.
-            goals.forComparison(run.twin().comparison());
+            goals.adaptFailuresTo(run.twin().comparison());
             for (int step = 0; step < steps && !run.isOver(); step++) {
                 if (testsRejections) {
                     boolean inCall = isAnyProcessInCall(run.machine());
                     for (int i = 0; i < PROBES_PER_STEP; i++) {
-                        Op probedStep = probe(inCall);
+                        Op probedStep = drawStepToProbe(inCall);
                         run.probeRejection(probedStep);
                     }
                 }
@@ -230,19 +230,19 @@ public final class Generator {
 
         /** Any step of the preset, enabled or not. */
         private Op arbitraryStep() {
-            return random.pick(tables).any(random);
+            return random.pick(tables).randomStep(random);
         }
 
         /**
          * Draws a step to probe, enabled or not. If no process is in a call, a step that continues a call would test
          * little, so the kind of operation is then drawn a second time.
          */
-        Op probe(boolean inCall) {
+        Op drawStepToProbe(boolean inCall) {
             OpTable table = random.pick(tables);
             if (!inCall && table.continuesCall()) {
                 table = random.pick(tables);
             }
-            return table.any(random);
+            return table.randomStep(random);
         }
     }
 }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.random.generate;
 
-import static dev.pagetwin.checker.model.random.generate.Activities.MOST_STEPS;
-import static dev.pagetwin.checker.model.random.generate.Activities.follow;
+import static dev.pagetwin.checker.model.random.generate.Activities.MAX_ACTIVITY_STEPS;
+import static dev.pagetwin.checker.model.random.generate.Activities.simulate;
 
 import dev.pagetwin.checker.model.random.generate.Activities.Activity;
 import dev.pagetwin.checker.model.random.generate.Activities.Kind;
@@ -35,7 +35,7 @@ import java.util.Set;
  *   <li>Read back and free everything, so that the next case can follow in the same run.
  * </ol>
  *
- * <p>The cases are planned with {@link Activities#follow}, which runs an activity on the specification alone, up to a
+ * <p>The cases are planned with {@link Activities#simulate}, which runs an activity on the specification alone, up to a
  * limit on its steps. It adds the steps to a list, and returns the state after them.
  *
  * <p>{@link InterruptedRunSelector} decides which runs a <em>design</em> (an implementation under test) gets.
@@ -43,9 +43,9 @@ import java.util.Set;
  * @param preset the machine, with all operations allowed
  * @param situation the kind of folio and machine. The machine may have a second folio, the <em>neighbour</em>
  * @param start the state in which the victim begins
- * @param inPairs whether there are also cases with two interrupting activities in a row
+ * @param hasDoubleInterruptions whether there are also cases with two interrupting activities in a row
  */
-record InterruptedRun(Preset preset, Situation situation, Start start, Activity victim, boolean inPairs)
+record InterruptedRun(Preset preset, RaceSituation situation, Start start, Activity victim, boolean hasDoubleInterruptions)
         implements ExhaustiveRun {
     static final MmId FIRST_MM = MmId.of(0);
 
@@ -77,9 +77,9 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
      * The pairs of values that this run tests, such as {@code [SHMEM, ASYNC]}. A combination of more than two values
      * that must be tested together is listed as a "pair" too. The lists are only compared for equality.
      */
-    List<List<Object>> pairs() {
-        List<List<Object>> pairs = new ArrayList<>(situation.pairs(List.of(start.history(), victim)));
-        if (inPairs) {
+    List<List<Object>> testedPairs() {
+        List<List<Object>> pairs = new ArrayList<>(situation.testedPairs(List.of(start.history(), victim)));
+        if (hasDoubleInterruptions) {
             pairs.add(List.of(start.history(), victim, situation.device(), "two interruptions"));
         }
         return pairs;
@@ -90,10 +90,10 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         Activities activities = new Activities(preset.bounds());
         Machine start = this.start.state();
         List<Op> uninterruptedSteps = new ArrayList<>();
-        follow(activities.begin(victim, start), start, MOST_STEPS, uninterruptedSteps);
+        simulate(activities.begin(victim, start), start, MAX_ACTIVITY_STEPS, uninterruptedSteps);
         Set<Case> cases = new LinkedHashSet<>();
         for (int window = 1; window < uninterruptedSteps.size(); window++) {
-            Machine suspended = follow(activities.begin(victim, start), start, window, new ArrayList<>());
+            Machine suspended = simulate(activities.begin(victim, start), start, window, new ArrayList<>());
             Op resumption = uninterruptedSteps.get(window);
             for (List<Op> interruption : interruptions(activities, suspended, resumption)) {
                 cases.add(caseOf(activities, window, interruption));
@@ -106,12 +106,12 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     private Case caseOf(Activities activities, int window, List<Op> interruption) {
         List<Op> steps = new ArrayList<>();
         Goal victimGoal = activities.begin(victim, start.state());
-        Machine m = follow(victimGoal, start.state(), window, steps);
+        Machine m = simulate(victimGoal, start.state(), window, steps);
         for (Op op : interruption) {
             steps.add(op);
             m = op.step(m).machine();
         }
-        follow(victimGoal, m, MOST_STEPS, steps);
+        simulate(victimGoal, m, MAX_ACTIVITY_STEPS, steps);
         return new Case(steps, window);
     }
 
@@ -124,17 +124,17 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
      */
     private Set<List<Op>> interruptions(Activities activities, Machine suspended, Op resumption) {
         Set<List<Op>> interruptions = new LinkedHashSet<>();
-        for (Activity first : activities.in(suspended)) {
+        for (Activity first : activities.candidatesIn(suspended)) {
             List<Op> steps = new ArrayList<>();
-            Machine between = follow(activities.begin(first, suspended), suspended, MOST_STEPS, steps);
+            Machine between = simulate(activities.begin(first, suspended), suspended, MAX_ACTIVITY_STEPS, steps);
             if (between.equals(suspended) || steps.get(0).equals(resumption)) {
                 continue;
             }
             interruptions.add(steps);
-            for (Activity second : activities.in(between)) {
-                if (inPairs && SECOND_INTERRUPTIONS.contains(second.kind())) {
+            for (Activity second : activities.candidatesIn(between)) {
+                if (hasDoubleInterruptions && SECOND_INTERRUPTIONS.contains(second.kind())) {
                     List<Op> stepsOfBoth = new ArrayList<>(steps);
-                    Machine afterSecond = follow(activities.begin(second, between), between, MOST_STEPS, stepsOfBoth);
+                    Machine afterSecond = simulate(activities.begin(second, between), between, MAX_ACTIVITY_STEPS, stepsOfBoth);
                     if (!afterSecond.equals(between)) {
                         interruptions.add(stepsOfBoth);
                     }
@@ -147,7 +147,7 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     /** A rough estimate, from which the default budget of a search is computed. */
     @Override
     public int expectedSteps() {
-        return inPairs ? 2_400 : 1_100;
+        return hasDoubleInterruptions ? 2_400 : 1_100;
     }
 
     /** Takes the steps of each case. A step is skipped if the design's own choices have made it impossible. */

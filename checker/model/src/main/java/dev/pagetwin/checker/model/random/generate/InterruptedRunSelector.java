@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.random.generate;
 
-import static dev.pagetwin.checker.model.random.generate.Activities.MOST_STEPS;
-import static dev.pagetwin.checker.model.random.generate.Activities.follow;
+import static dev.pagetwin.checker.model.random.generate.Activities.MAX_ACTIVITY_STEPS;
+import static dev.pagetwin.checker.model.random.generate.Activities.simulate;
 
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.design.DesignPresets;
@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 
 /**
  * Selects the {@link InterruptedRun}s for a design, which is the implementation under test. A run is a combination of a
- * {@link Situation} (the kind of folio and machine), a start state, and a <em>victim</em>: the activity, such as a
+ * {@link RaceSituation} (the kind of folio and machine), a start state, and a <em>victim</em>: the activity, such as a
  * swap-out, that the run interrupts. All combinations would be too many, so two groups are selected:
  *
  * <ol>
@@ -43,7 +43,7 @@ record InterruptedRunSelector(Design design) {
     List<InterruptedRun> select() {
         // skipReason() is null if the design supports the machine.
         Predicate<Bounds> applies = bounds -> design.skipReason(bounds) == null;
-        List<InterruptedRun> swapFaults = Situation.ofPrivatePages(applies).stream()
+        List<InterruptedRun> swapFaults = RaceSituation.ofPrivatePages(applies).stream()
                 .filter(this::takesPartInSwap)
                 .flatMap(situation -> runsIn(situation, /* historyLength= */ 1).stream())
                 .filter(InterruptedRun::suspendsSwapFault)
@@ -53,13 +53,13 @@ record InterruptedRunSelector(Design design) {
         swapFaults.forEach(run -> covered.addAll(requiredPairs(run)));
 
         List<InterruptedRun> candidates = new ArrayList<>();
-        for (Situation situation : Situation.covering(applies)) {
+        for (RaceSituation situation : RaceSituation.coveringAllPairs(applies)) {
             int historyLength = takesPartInSwap(situation) ? MAX_HISTORY_LENGTH : 1;
             candidates.addAll(runsIn(situation, historyLength));
         }
         List<InterruptedRun> runs = new ArrayList<>(swapFaults);
         // Pairs.choose() picks a few candidates that together cover all pairs of all candidates.
-        runs.addAll(Pairs.choose(candidates, run -> requiredPairsNotIn(covered, run)));
+        runs.addAll(PairwiseSelection.chooseCovering(candidates, run -> requiredPairsNotIn(covered, run)));
         return runs;
     }
 
@@ -68,12 +68,12 @@ record InterruptedRunSelector(Design design) {
      * history in swap makes no difference to them. These designs do not support a machine without regions of dynamic
      * tag storage, and that is how this method recognises them.
      */
-    private boolean takesPartInSwap(Situation situation) {
+    private boolean takesPartInSwap(RaceSituation situation) {
         return design.skipReason(situation.bounds().withRegions(List.of())) == null;
     }
 
     /** All runs in a situation: one for each start state and each distinct victim that has more than one step. */
-    private List<InterruptedRun> runsIn(Situation situation, int historyLength) {
+    private List<InterruptedRun> runsIn(RaceSituation situation, int historyLength) {
         String name = "races-" + Output.lowerCaseName(situation.memory()).replace('_', '-');
         // Preset.MORE lists all optional groups of operations, and the empty set disables none of them.
         Preset withAllOperations = new Preset(name, "short interruptions", situation.bounds(), Preset.MORE, Set.of());
@@ -83,14 +83,14 @@ record InterruptedRunSelector(Design design) {
         List<InterruptedRun> runs = new ArrayList<>();
         for (Start start : new RaceStartStates(situation, preset.bounds(), activities).list(historyLength)) {
             Set<List<Op>> seenVictimSteps = new HashSet<>();
-            for (Activity victim : activities.in(start.state())) {
+            for (Activity victim : activities.candidatesIn(start.state())) {
                 // Page 0 belongs to the folio under test.
                 boolean isOnNeighbour = victim.page() != 0;
                 if (isOnNeighbour || duplicatesFirstProcess(victim, start.state())) {
                     continue;
                 }
                 List<Op> uninterruptedSteps = new ArrayList<>();
-                follow(activities.begin(victim, start.state()), start.state(), MOST_STEPS, uninterruptedSteps);
+                simulate(activities.begin(victim, start.state()), start.state(), MAX_ACTIVITY_STEPS, uninterruptedSteps);
                 boolean hasRaceWindow = uninterruptedSteps.size() > 1;
                 // Two victims with the same steps would give the same run, so only the first is added.
                 if (hasRaceWindow && seenVictimSteps.add(uninterruptedSteps)) {
@@ -106,7 +106,7 @@ record InterruptedRunSelector(Design design) {
      * Whether a victim also gets two interruptions in a row. That triples the number of cases, so it is done only for
      * the simplest situation, and only for a design whose steps are fast.
      */
-    private boolean getsTwoInterruptions(Situation situation, Activity victim) {
+    private boolean getsTwoInterruptions(RaceSituation situation, Activity victim) {
         // A design written in C has a higher step cost.
         boolean hasFastSteps = design.stepCost() == 1;
         // An asynchronous device adds race windows only to a swap-out. For any other victim, it would repeat the cases
@@ -129,9 +129,9 @@ record InterruptedRunSelector(Design design) {
      * selects a code path in core mm.
      */
     private List<List<Object>> requiredPairs(InterruptedRun run) {
-        List<List<Object>> pairs = run.pairs();
+        List<List<Object>> pairs = run.testedPairs();
         if (!design.hasOnlyHooks()) {
-            for (Object value : run.situation().paths()) {
+            for (Object value : run.situation().valuesThatSelectCodePaths()) {
                 pairs.add(List.of(run.start().history(), run.victim(), value));
             }
         }

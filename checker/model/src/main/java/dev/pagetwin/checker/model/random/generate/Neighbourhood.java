@@ -38,7 +38,7 @@ final class Neighbourhood {
      * Collects the centre, the edges of its contpte block, the start of a random block, and whatever these addresses
      * map. Adds a few random frames and slots, since steps that allocate need free ones.
      */
-    static Neighbourhood of(Machine m, Va centre, RandomNumbers random) {
+    static Neighbourhood around(Machine m, Va centre, RandomNumbers random) {
         Bounds bounds = m.bounds();
         Neighbourhood near = new Neighbourhood(bounds);
         int block = bounds.contPtes();

@@ -45,7 +45,7 @@ final class OpTable {
 
     private final int size;
 
-    /** The rejections that may depend on the first argument alone: see {@link RejectionScope}. */
+    /** The rejections that may depend on the first argument alone: see {@link FirstArgumentRejections}. */
     private final Set<Rejection> firstArgumentRejections;
 
     private final boolean hasContent;
@@ -68,7 +68,7 @@ final class OpTable {
             product = Math.min(Integer.MAX_VALUE, product * radices[i]);
             content |= isContent;
         }
-        this.firstArgumentRejections = RejectionScope.of(kind);
+        this.firstArgumentRejections = FirstArgumentRejections.forKind(kind);
         this.size = (int) product;
         this.hasContent = content;
         this.canFail = kind.args().stream().anyMatch(Weights::canInjectFailure);
@@ -98,8 +98,8 @@ final class OpTable {
     }
 
     /** Any operation, enabled or not, with the simplest content. */
-    Op any(RandomNumbers random) {
-        return get(random.nextInt(size));
+    Op randomStep(RandomNumbers random) {
+        return stepWithNumber(random.nextInt(size));
     }
 
     /**
@@ -108,7 +108,7 @@ final class OpTable {
      * @param mayFail whether the step may inject a failure, such as a failed allocation
      */
     @Nullable
-    Op enabled(Machine m, Predicate<Op> allowed, boolean mayFail, RandomNumbers random) {
+    Op findEnabledStep(Machine m, Predicate<Op> allowed, boolean mayFail, RandomNumbers random) {
         int firstValueCount = radices[0];
         // One bit for each value of the first argument. A set bit means that all steps with that value are rejected.
         long rejectedFirstValues = 0;
@@ -119,11 +119,11 @@ final class OpTable {
                 tries--) {
             number = (int) ((number + STRIDE) % size);
             // The bit for this step's first argument; 0 if that argument has too many values for a bit set.
-            long firstValueBit = firstValueCount <= RejectionScope.MAX ? 1L << (number % firstValueCount) : 0;
+            long firstValueBit = firstValueCount <= FirstArgumentRejections.MAX_VALUES ? 1L << (number % firstValueCount) : 0;
             if ((rejectedFirstValues & firstValueBit) != 0) {
                 continue;
             }
-            Op op = get(number);
+            Op op = stepWithNumber(number);
             Rejection rejection = op.guard(m);
             if (rejection == null) {
                 Op complete = withContent(op, random);
@@ -132,7 +132,7 @@ final class OpTable {
                     return complete;
                 }
             } else if (firstArgumentRejections.contains(rejection)
-                    && RejectionScope.of(kind, op).contains(rejection)) {
+                    && FirstArgumentRejections.forStep(kind, op).contains(rejection)) {
                 // The rejection is due to the first argument alone, so skip the other steps with the same value.
                 rejectedFirstValues |= firstValueBit;
             }
@@ -140,7 +140,7 @@ final class OpTable {
         return null;
     }
 
-    private Op get(int number) {
+    private Op stepWithNumber(int number) {
         if (cache.length == 0) {
             return build(number);
         }

@@ -80,7 +80,7 @@ final class ProcessActivities extends KernelGoals {
     private Goal fork(Machine m, MmId mm) {
         Op[] forks =
                 m.bounds().mmIds().stream().map(child -> new Fork(mm, child)).toArray(Op[]::new);
-        return call(mm, forks);
+        return wholeSystemCall(mm, forks);
     }
 
     /**
@@ -88,7 +88,7 @@ final class ProcessActivities extends KernelGoals {
      * punching a hole at its offset.
      */
     private Goal discard(MmId mm, Va va, @Nullable Offset offset) {
-        return call(mm, offset == null ? new Madvise(mm, va, /* len= */ 1, Advice.DONTNEED) : new Punch(offset));
+        return wholeSystemCall(mm, offset == null ? new Madvise(mm, va, /* len= */ 1, Advice.DONTNEED) : new Punch(offset));
     }
 
     /**
@@ -100,7 +100,7 @@ final class ProcessActivities extends KernelGoals {
         Va samePageInOtherHalf = Va.of((va.index() + rangePages) % (2 * rangePages));
         Op moveRange = new Mremap(mm, start, rangePages, rangePages, otherHalf);
         Op movePage = new Mremap(mm, va, /* len= */ 1, /* size= */ 1, samePageInOtherHalf);
-        return call(mm, moveRange, movePage);
+        return wholeSystemCall(mm, moveRange, movePage);
     }
 
     /** The step of a swap fault that reads one page and bypasses the swap cache, or null if that is not possible. */
@@ -129,7 +129,7 @@ final class ProcessActivities extends KernelGoals {
      */
     private Goal protect(Vma vma, MmId mm, Va start, Va va) {
         Prot prot = vma.mte() && vma.prot().writable() ? Prot.RO : Prot.RW;
-        Goal protect = call(mm, new Mprotect(mm, start, rangePages, prot, /* mte= */ true));
+        Goal protect = wholeSystemCall(mm, new Mprotect(mm, start, rangePages, prot, /* mte= */ true));
         return vma.mte() ? protect : protect.then(write(mm, va));
     }
 
@@ -142,13 +142,13 @@ final class ProcessActivities extends KernelGoals {
 
     /** Enables tags on one page with mprotect. */
     Goal enableTags(MmId mm, Va va) {
-        return call(mm, new Mprotect(mm, va, /* len= */ 1, Prot.RW, /* mte= */ true));
+        return wholeSystemCall(mm, new Mprotect(mm, va, /* len= */ 1, Prot.RW, /* mte= */ true));
     }
 
     /** Gives a page {@code PROT_NONE}. */
     Goal forbidAccess(Machine m, MmId mm, Va va) {
         boolean hasMte = m.mm(mm).vmas().at(va).mte();
-        return call(mm, new Mprotect(mm, va, /* len= */ 1, Prot.NONE, hasMte));
+        return wholeSystemCall(mm, new Mprotect(mm, va, /* len= */ 1, Prot.NONE, hasMte));
     }
 
     /** Pins a page for writing if that is allowed, and otherwise for reading. */
@@ -212,7 +212,7 @@ final class ProcessActivities extends KernelGoals {
     }
 
     /** Begins a system call with the first of the choices that is enabled, and finishes it. */
-    private Goal call(MmId mm, Op... choices) {
+    private Goal wholeSystemCall(MmId mm, Op... choices) {
         return goalOfOneStep(choices).then(finishCall(mm));
     }
 }

@@ -2,9 +2,9 @@ package dev.pagetwin.checker.model.random.generate;
 
 import dev.pagetwin.checker.model.random.generate.Activities.Activity;
 import dev.pagetwin.checker.model.random.generate.Activities.Kind;
-import dev.pagetwin.checker.model.random.generate.Situation.Obstacle;
-import dev.pagetwin.checker.model.random.generate.Situation.Place;
-import dev.pagetwin.checker.model.random.generate.Situation.Tagging;
+import dev.pagetwin.checker.model.random.generate.RaceSituation.Obstacle;
+import dev.pagetwin.checker.model.random.generate.RaceSituation.NeighbourPlace;
+import dev.pagetwin.checker.model.random.generate.RaceSituation.Tagging;
 import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param bounds the situation's machine, with the settings of the implementation under test
  */
-record RaceStartStates(Situation situation, Bounds bounds, Activities activities) {
+record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activities) {
     private static final MmId FIRST_MM = MmId.of(0);
 
     /** The activities that lead from a folio that was just written to a start state. */
@@ -45,7 +45,7 @@ record RaceStartStates(Situation situation, Bounds bounds, Activities activities
         private Start then(Goal goal) {
             List<Op> longer = new ArrayList<>(steps);
             // follow() takes the goal's steps on the specification, and appends them to the list.
-            Machine after = Activities.follow(goal, state, Activities.MOST_STEPS, longer);
+            Machine after = Activities.simulate(goal, state, Activities.MAX_ACTIVITY_STEPS, longer);
             return new Start(after, longer, history);
         }
     }
@@ -104,7 +104,7 @@ record RaceStartStates(Situation situation, Bounds bounds, Activities activities
                 start = start.then(process.enableTags(FIRST_MM, va)).then(process.write(FIRST_MM, va));
             }
         }
-        if (!tagging.hasNeighbour() || situation.neighbour() != Place.IN_SWAP) {
+        if (!tagging.hasNeighbour() || situation.neighbour() != NeighbourPlace.IN_SWAP) {
             return start;
         }
         // An activity counts pages from the end of the range, so this is the last page of the neighbour.

@@ -46,7 +46,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class RandomGoals extends KernelGoals {
     /**
-     * A save is assumed to allocate at most this often for each page. {@link #anyFailure} fails no later allocation.
+     * A save is assumed to allocate at most this often for each page. {@link #randomAllocationFailure} fails no later allocation.
      */
     private static final int ALLOCATIONS_PER_PAGE = 4;
 
@@ -122,7 +122,7 @@ final class RandomGoals extends KernelGoals {
             // Prepare the folio for a race with the hardware, which sets the dirty and access flags of PTEs.
             int indexInFolio = page.index() - m.head(page).index();
             Va folioStart = Va.of(Math.max(0, va.index() - indexInFolio));
-            return perhapsClean(mm, folioStart);
+            return perhapsMakePtesCleanAndOld(mm, folioStart);
         }
         if (page == null || random.oneIn(3)) {
             return random.oneIn(3) ? access(mm, va, /* write= */ false) : write(mm, va);
@@ -130,7 +130,7 @@ final class RandomGoals extends KernelGoals {
         if (!preset.swapsOut() || (preset.isOn("migrate") && random.oneIn(3))) {
             return migrate(m.head(page));
         }
-        Supplier<Op.Alloc> sometimesFailing = () -> random.oneIn(4) ? anyFailure(m.bounds(), random) : Op.Alloc.OK;
+        Supplier<Op.Alloc> sometimesFailing = () -> random.oneIn(4) ? randomAllocationFailure(m.bounds(), random) : Op.Alloc.OK;
         return swapOut(page, sometimesFailing);
     }
 
@@ -172,7 +172,7 @@ final class RandomGoals extends KernelGoals {
      * races with the kernel by setting a PTE's dirty or access flag. After a fault both flags are set already, so they
      * must be cleared before a race can happen.
      */
-    Goal perhapsClean(MmId mm, Va va) {
+    Goal perhapsMakePtesCleanAndOld(MmId mm, Va va) {
         boolean hasContpte = preset.bounds().cont() > 1;
         if (!hasContpte || !preset.isOn("batch") || random.nextBoolean()) {
             return Goal.REACHED;
@@ -298,14 +298,14 @@ final class RandomGoals extends KernelGoals {
      * Draws which allocation of a save fails, and whether later ones fail too. Most saves make a few allocations for
      * each page.
      */
-    static Op.Alloc anyFailure(Bounds bounds, RandomNumbers random) {
+    static Op.Alloc randomAllocationFailure(Bounds bounds, RandomNumbers random) {
         int folioPages = 1 << bounds.order();
         int most = Math.min(Op.Alloc.MAX_NTH, ALLOCATIONS_PER_PAGE * folioPages);
-        return new Op.Alloc(random.ofAnyScale(most), random.nextBoolean());
+        return new Op.Alloc(random.nextLogUniform(most), random.nextBoolean());
     }
 
     /** Adapts the injected failures to how strictly the run compares the design with the specification. */
-    RandomGoals forComparison(Compare compare) {
+    RandomGoals adaptFailuresTo(Compare compare) {
         allowsAnyAllocations = compare.permitsDesignChoices();
         return this;
     }

@@ -36,7 +36,7 @@ public final class RandomNumbers extends Random {
     }
 
     /** 1 to {@code max}. Each power of two gets about the same share, so both small and large numbers are common. */
-    public int ofAnyScale(int max) {
+    public int nextLogUniform(int max) {
         int bits = nextInt(Integer.SIZE - Integer.numberOfLeadingZeros(max));
         return Math.min(max, (1 << bits) + nextInt(1 << bits));
     }

@@ -43,13 +43,13 @@ record RandomRaces(RandomNumbers random) {
      * Hardware races with one of a step's first PTE writes, up to this many. Unfolding a contpte block and changing it
      * takes about that many writes.
      */
-    private static final int WRITES = 6;
+    private static final int MAX_RACED_WRITE = 6;
 
     /** Hardware races with one of a step's first PTE reads, up to this many. */
-    private static final int READS = 24;
+    private static final int MAX_RACED_READ = 24;
 
     /** Returns the step, perhaps with a race. The race hits a PTE in a contpte block that the step changes. */
-    Op addTo(Op op, Machine before) {
+    Op addPteRaceTo(Op op, Machine before) {
         // A step with a race is compared in full, which costs much in a large machine.
         boolean getsRace;
         if (ModelSize.isLarge(before.bounds())) {
@@ -106,14 +106,14 @@ record RandomRaces(RandomNumbers random) {
         RacingAccess access = isLoad ? RacingAccess.LOAD : RacingAccess.STORE;
         // Most races come just before a write, since that is after all the reads on which the written value depends.
         boolean beforeWrite = !random.oneIn(6);
-        return new PteRace(access, mm, va, beforeWrite, random.ofAnyScale(beforeWrite ? WRITES : READS));
+        return new PteRace(access, mm, va, beforeWrite, random.nextLogUniform(beforeWrite ? MAX_RACED_WRITE : MAX_RACED_READ));
     }
 
     private PteRace raceWithLocklessReader(MmId mm, Va va, int ptesPerBlock) {
         boolean beforeWrite = random.oneIn(3);
         int accessesOfBlock = 2 * ptesPerBlock;
         // The race comes just before the step's PTE write or read with this number, counted from 1.
-        int number = 1 + (beforeWrite ? random.nextInt(accessesOfBlock + 1) : random.ofAnyScale(accessesOfBlock));
+        int number = 1 + (beforeWrite ? random.nextInt(accessesOfBlock + 1) : random.nextLogUniform(accessesOfBlock));
         return new PteRace(RacingAccess.GUP, mm, va, beforeWrite, number);
     }
 
@@ -122,7 +122,7 @@ record RandomRaces(RandomNumbers random) {
         if (op instanceof Raced || !random.oneIn(oneIn)) {
             return op;
         }
-        int failingTrylock = random.nextBoolean() ? 1 : random.ofAnyScale(BusyLock.MOST_TRYLOCKS);
+        int failingTrylock = random.nextBoolean() ? 1 : random.nextLogUniform(BusyLock.MOST_TRYLOCKS);
         return new Raced(op, new LockRace(failingTrylock));
     }
 
@@ -141,7 +141,7 @@ record RandomRaces(RandomNumbers random) {
         int lockRaceOneIn = hasBusyLocks ? random.pick(LOCK_RACE_ONE_IN) : 0;
         run.withRaces((op, before) -> {
             Op step = hasBusyLocks ? racer.addLockRaceTo(op, lockRaceOneIn) : op;
-            return hasBlocks ? racer.addTo(step, before) : step;
+            return hasBlocks ? racer.addPteRaceTo(step, before) : step;
         });
     }
 }

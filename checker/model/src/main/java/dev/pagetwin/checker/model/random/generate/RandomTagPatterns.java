@@ -95,7 +95,7 @@ final class RandomTagPatterns extends KernelGoals {
             case FINEST_HEAP -> new TagHeap(mm, va, granules, tag);
             case ANY_HEAP -> new TagHeap(mm, va, 1 + random.nextInt(granules), highestTag);
             case COMMON_HEAP -> new TagHeap(mm, va, objectsOfCommonPage, highestTag);
-            case HEAP_OF_ANY_SCALE -> new TagHeap(mm, va, random.ofAnyScale(granules), tag);
+            case HEAP_OF_ANY_SCALE -> new TagHeap(mm, va, random.nextLogUniform(granules), tag);
         };
         // Store a single tag instead if the preset or the state does not allow the pattern.
         return preset.enables(Ops.kindOf(preferred)) ? goalOfOneStep(preferred, single) : goalOfOneStep(single);

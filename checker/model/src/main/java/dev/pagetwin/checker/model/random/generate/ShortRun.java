@@ -39,8 +39,8 @@ public final class ShortRun {
     }
 
     /** Takes random steps from boot. */
-    public void fromBoot() {
-        draws.take(run, draws.length(), testsRejections);
+    public void takeStepsFromBoot() {
+        draws.takeSteps(run, draws.length(), testsRejections);
     }
 
     /**
@@ -52,22 +52,22 @@ public final class ShortRun {
      *   <li>Inserts a few random steps at any point, follows the rest, and adds some more random steps.
      * </ul>
      */
-    public void around(List<Op> original) {
+    public void varyOriginal(List<Op> original) {
         int size = original.size();
         if (random.nextBoolean()) {
-            follow(original.subList(0, size - random.nextInt(1 + size / 2)));
-            draws.take(run, STEPS_AFTER_ORIGINAL, testsRejections);
+            takeOriginalSteps(original.subList(0, size - random.nextInt(1 + size / 2)));
+            draws.takeSteps(run, STEPS_AFTER_ORIGINAL, testsRejections);
         } else {
             int cut = 1 + random.nextInt(size);
-            follow(original.subList(0, cut));
+            takeOriginalSteps(original.subList(0, cut));
             insertSteps();
-            follow(original.subList(cut, size));
-            draws.take(run, STEPS_AFTER_ORIGINAL / 2, testsRejections);
+            takeOriginalSteps(original.subList(cut, size));
+            draws.takeSteps(run, STEPS_AFTER_ORIGINAL / 2, testsRejections);
         }
     }
 
     /** Takes the steps of the cleanup. */
-    public void end() {
+    public void takeCleanupSteps() {
         new Cleanup(run, goals).append();
     }
 
@@ -77,7 +77,7 @@ public final class ShortRun {
      */
     private void insertSteps() {
         Machine before = run.machine();
-        draws.take(run, random.ofAnyScale(MOST_STEPS_INSERTED), testsRejections);
+        draws.takeSteps(run, random.nextLogUniform(MOST_STEPS_INSERTED), testsRejections);
         for (MmId mm : before.mms().keys()) {
             if (before.mm(mm).call() == null) {
                 run.takeStepsOf(goals.finishCall(mm));
@@ -90,7 +90,7 @@ public final class ShortRun {
      * of the time. After most faults and tag stores, random tags are stored too. The original may be a shrunk run with
      * hardly any tags, in which a bug would have no tags to lose.
      */
-    private void follow(List<Op> steps) {
+    private void takeOriginalSteps(List<Op> steps) {
         for (Op op : steps) {
             Op step = op instanceof Raced raced && random.nextBoolean() ? raced.alone() : op;
             if (!run.takeIfEnabled(step) || random.oneIn(3)) {
@@ -102,7 +102,7 @@ public final class ShortRun {
                 run.takeStepsOf(goals.store(fault.mm(), fault.va()));
             } else if (op instanceof Large.Fault fault) {
                 run.takeStepsOf(goals.store(fault.mm(), fault.va().plus(random.nextInt(1 << fault.order()))));
-                run.takeStepsOf(goals.perhapsClean(fault.mm(), fault.va()));
+                run.takeStepsOf(goals.perhapsMakePtesCleanAndOld(fault.mm(), fault.va()));
             }
         }
     }

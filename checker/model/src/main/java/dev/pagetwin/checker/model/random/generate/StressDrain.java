@@ -134,7 +134,7 @@ final class StressDrain {
             if (pages > 1 && !random.oneIn(4)) {
                 // Sometimes make the PTEs clean and old first, so that the hardware's updates can race with the
                 // discard.
-                run.takeStepsOf(goals.perhapsClean(mm, va));
+                run.takeStepsOf(goals.perhapsMakePtesCleanAndOld(mm, va));
                 // Discard one page first, which breaks up its contpte block or folio.
                 cleanup.discard(mm, va.plus(random.nextInt(pages)), /* pages= */ 1);
             }

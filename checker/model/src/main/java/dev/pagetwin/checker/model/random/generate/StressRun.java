@@ -66,7 +66,7 @@ public final class StressRun {
         Placement frames = placement(bounds.pages(), size.pages(), random);
         Placement slots = placement(bounds.slots(), size.pages(), random);
         RandomGoals goals = new RandomGoals(size.preset(), run::allows, random, frames, slots)
-                .forComparison(run.twin().comparison());
+                .adaptFailuresTo(run.twin().comparison());
         this.cleanup = new Cleanup(run, goals);
         this.range = new StressRange(size, random);
         this.filler = new StressFill(size, range, run, random, goals, cleanup);
@@ -164,10 +164,10 @@ public final class StressRun {
         for (int bursts = random.nextInt(maxBursts + 1); bursts > 0 && !run.isOver(); bursts--) {
             Va centre = Va.of(range.start() + random.nextInt(size.pages()));
             // The generator draws the arguments of its steps only from this neighbourhood.
-            Neighbourhood near = Neighbourhood.of(run.machine(), centre, random);
+            Neighbourhood near = Neighbourhood.around(run.machine(), centre, random);
             new Generator(size.preset(), near::valuesOf)
                     .randomRun(random.nextLong(), run::allows)
-                    .take(run, STEPS_PER_BURST, /* testsRejections= */ false);
+                    .takeSteps(run, STEPS_PER_BURST, /* testsRejections= */ false);
             cleanup.finishCalls();
             cleanup.endSwapoff();
         }

@@ -24,7 +24,7 @@ import java.util.function.ToIntFunction;
  */
 public record StressSize(Preset preset, int pages, int steps) {
     /** The start of the name of each stress run's preset. */
-    public static final String PREFIX = "stress-";
+    public static final String PRESET_NAME_PREFIX = "stress-";
 
     /**
      * The sizes of one lap, in random order. {@link ExtremeStressSizes} and {@link PairwiseStressSizes} supply them.

@@ -159,7 +159,7 @@ final class WeightTable {
 
     private WeightTable() {}
 
-    static int of(OpKind kind) {
+    static int weightOf(OpKind kind) {
         return WEIGHTS.getOrDefault(kind.type(), USUAL);
     }
 }

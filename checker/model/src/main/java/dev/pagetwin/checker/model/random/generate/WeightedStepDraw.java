@@ -85,7 +85,7 @@ final class WeightedStepDraw {
             boolean isPathDropped =
                     mayDropPath && droppedPaths.computeIfAbsent(kind.path(), path -> random.nextBoolean());
             if (!isPathDropped) {
-                weights[i] = favoursRaces ? Weights.withRaces(kind) : Weights.of(kind);
+                weights[i] = favoursRaces ? Weights.weightFavouringRaces(kind) : Weights.defaultWeight(kind);
             }
         }
         return weights;
@@ -112,7 +112,7 @@ final class WeightedStepDraw {
         while (total > 0) {
             int kind = indexOfTicket(remainingWeights, random.nextInt(total));
             // This is a random enabled step of the operation, or null if none was found.
-            Op op = tables.get(kind).enabled(m, allowed, mayFail, random);
+            Op op = tables.get(kind).findEnabledStep(m, allowed, mayFail, random);
             if (op != null && isWorthTaking(op, m)) {
                 return op;
             }

@@ -21,13 +21,13 @@ public final class Weights {
     private Weights() {}
 
     /** Whether the operation finishes a multi-step call. Such steps are rare in runs that favour races. */
-    static boolean ends(OpKind kind) {
+    static boolean finishesCall(OpKind kind) {
         return kind.ends() == Ends.CALL;
     }
 
     /** The weight in a run that favours races by leaving calls unfinished. */
-    public static int withRaces(OpKind kind) {
-        return ends(kind) ? 1 : RACE_FACTOR * of(kind);
+    public static int weightFavouringRaces(OpKind kind) {
+        return finishesCall(kind) ? 1 : RACE_FACTOR * defaultWeight(kind);
     }
 
     /**
@@ -75,7 +75,7 @@ public final class Weights {
     }
 
     /** The default weight of an operation, at least 1. */
-    public static int of(OpKind kind) {
-        return WeightTable.of(kind);
+    public static int defaultWeight(OpKind kind) {
+        return WeightTable.weightOf(kind);
     }
 }

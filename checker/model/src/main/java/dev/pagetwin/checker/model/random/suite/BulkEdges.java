@@ -46,7 +46,7 @@ final class BulkEdges {
     private static final int HIGHEST_VALUE = 15;
 
     /** The processes, addresses, frames and slots of the random calls. Most lie at or just before a boundary. */
-    private static final BulkDraws.Places PLACES = new BulkDraws.Places(
+    private static final RandomBulkCalls.ArgumentPool PLACES = new RandomBulkCalls.ArgumentPool(
             List.of(PARENT, PARENT, PARENT, PARENT, PARENT, CHILD),
             List.of(
                     0,
@@ -77,7 +77,7 @@ final class BulkEdges {
                         GRANULES,
                         /* tags= */ 16,
                         /* data= */ 16,
-                        BulkDraws.profile(random))
+                        RandomBulkCalls.randomSwapProfile(random))
                 .withOrder(1);
         return random.nextBoolean()
                 ? bounds
@@ -86,9 +86,9 @@ final class BulkEdges {
 
     static void run(LiveRun run, RandomNumbers random) {
         fill(run, random);
-        BulkDraws draws = new BulkDraws(run.machine().bounds(), PLACES, random);
+        RandomBulkCalls draws = new RandomBulkCalls(run.machine().bounds(), PLACES, random);
         for (int i = 0; i < RANDOM_CALLS; i++) {
-            run.take(random.oneIn(RANDOM_CALLS) ? obstacle(random) : draws.call(run.machine()));
+            run.take(random.oneIn(RANDOM_CALLS) ? obstacle(random) : draws.drawCall(run.machine()));
         }
     }
 

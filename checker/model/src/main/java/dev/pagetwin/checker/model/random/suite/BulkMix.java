@@ -50,7 +50,7 @@ final class BulkMix {
                         /* granules= */ 3,
                         /* tags= */ 16,
                         /* data= */ 16,
-                        BulkDraws.profile(random))
+                        RandomBulkCalls.randomSwapProfile(random))
                 .withOffsets(OFFSETS)
                 .withOrder(random.nextInt(3))
                 .withDevices(1 + random.nextInt(2));
@@ -76,21 +76,21 @@ final class BulkMix {
         Bounds whole = run.machine().bounds();
         Bounds bounds =
                 ModelSize.isLarge(whole) ? whole.withSizes(MMS, VAS, SLOTS).withPages(FRAMES) : whole;
-        BulkDraws draws = new BulkDraws(bounds, BulkDraws.Places.anywhere(bounds), random);
-        Generator.RandomRun steps = new Generator(SuiteRuns.preset("bulk-mix", bounds)).randomRun(random.nextLong());
+        RandomBulkCalls draws = new RandomBulkCalls(bounds, RandomBulkCalls.ArgumentPool.anywhere(bounds), random);
+        Generator.RandomRun steps = new Generator(SuiteRuns.presetWithAllOperations("bulk-mix", bounds)).randomRun(random.nextLong());
         Cleanup cleanup = Cleanup.of(run);
         leaveStaleTags(run, bounds, random);
         int privatePages = bounds.vas() - random.nextInt(OFFSETS + 1);
         fillWithPrivateMemory(run, bounds, privatePages, random);
         fillWithShmem(run, Va.of(privatePages), VAS - privatePages, random);
         for (int round = 0; round < ROUNDS; round++) {
-            steps.take(run, random.nextInt(6), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
+            steps.takeSteps(run, random.nextInt(6), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
             if (random.nextBoolean()) {
                 cleanup.finishCalls();
             }
-            run.take(draws.call(run.machine()));
+            run.take(draws.drawCall(run.machine()));
             // A Snapshot step saves and restores the implementation's state.
-            run.take(round % ROUNDS_PER_SNAPSHOT == 0 ? new Bulk.Snapshot() : draws.call(run.machine()));
+            run.take(round % ROUNDS_PER_SNAPSHOT == 0 ? new Bulk.Snapshot() : draws.drawCall(run.machine()));
         }
     }
 

@@ -37,7 +37,7 @@ final class BulkStress {
                 granules,
                 /* tags= */ 16,
                 /* data= */ 16,
-                BulkDraws.profile(random));
+                RandomBulkCalls.randomSwapProfile(random));
     }
 
     /** Swaps out a range of tagged pages, replaces a part of it in each round, and finally brings everything back. */
@@ -54,7 +54,7 @@ final class BulkStress {
             run.take(new Bulk.Munmap(MM, va, len));
             fill(run, va, len, 2 + round);
             // The number of objects selects the size class of a compressed store. The last page keeps tag 0.
-            run.take(new Bulk.SetTags(MM, va, len - 1, random.ofAnyScale(granules), 1 + random.nextInt(15)));
+            run.take(new Bulk.SetTags(MM, va, len - 1, random.nextLogUniform(granules), 1 + random.nextInt(15)));
             // These size classes are the same in each round, so that their memory is reused.
             run.take(new Bulk.SetTags(MM, va, len / 2, 16 + round, /* tag= */ 15));
             run.take(new Bulk.SetTags(MM, va, len / 4, granules, 15 - round));

@@ -98,7 +98,7 @@ final class LargeFolioMix {
         this.random = random;
         this.cleanup = Cleanup.of(run);
         this.goals = new KernelGoals(bounds, run::allows);
-        this.randomSteps = new Generator(SuiteRuns.preset("large-folios", bounds)).randomRun(random.nextLong());
+        this.randomSteps = new Generator(SuiteRuns.presetWithAllOperations("large-folios", bounds)).randomRun(random.nextLong());
         this.order = bounds.order();
         this.folioPages = 1 << order;
     }
@@ -114,7 +114,7 @@ final class LargeFolioMix {
                         /* granules= */ 1,
                         /* tags= */ 16,
                         /* data= */ 2,
-                        BulkDraws.profile(random))
+                        RandomBulkCalls.randomSwapProfile(random))
                 .withOrder(order)
                 .withCont(random.oneIn(4) ? 2 : 0);
     }
@@ -223,7 +223,7 @@ final class LargeFolioMix {
     }
 
     private void takeRandomSteps() {
-        randomSteps.take(
+        randomSteps.takeSteps(
                 run, random.nextInt(3), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
     }
 

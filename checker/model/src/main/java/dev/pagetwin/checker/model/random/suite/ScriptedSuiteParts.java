@@ -26,20 +26,20 @@ final class ScriptedSuiteParts {
      * the boundaries in the implementation's data structures. {@link BulkStress} fills swap with pages of real size.
      */
     static void bulkCalls(SuiteRuns runs) {
-        runs.scripted("bulk-mix", Reference.MTE, /* count= */ 300, BulkMix::machine, BulkMix::run);
-        runs.scripted("bulk-mix", Reference.MTE, /* count= */ 20, BulkMix::withTagStorage, BulkMix::run);
-        runs.scripted("bulk-mix", ContpteDesign.MERGED, /* count= */ 20, BulkMix::withContpte, BulkMix::run);
+        runs.addScriptedRuns("bulk-mix", Reference.MTE, /* count= */ 300, BulkMix::machine, BulkMix::run);
+        runs.addScriptedRuns("bulk-mix", Reference.MTE, /* count= */ 20, BulkMix::withTagStorage, BulkMix::run);
+        runs.addScriptedRuns("bulk-mix", ContpteDesign.MERGED, /* count= */ 20, BulkMix::withContpte, BulkMix::run);
         // ADI restores tags for each PTE, so it may differ from the reference after a large swap-in. Leave that out.
-        runs.scripted(
+        runs.addScriptedRuns(
                 "bulk-mix",
                 AdiDesign.REPAIRED,
                 /* count= */ 80,
                 BulkMix::machine,
                 (run, random) -> BulkMix.run(
                         run.restrictedTo(op -> !Ops.kindOf(op).path().equals("large-swap-in")), random));
-        runs.scripted("bulk-edges", Reference.MTE, /* count= */ 120, BulkEdges::machine, BulkEdges::run);
+        runs.addScriptedRuns("bulk-edges", Reference.MTE, /* count= */ 120, BulkEdges::machine, BulkEdges::run);
         for (Design store : RandomSuiteParts.STORES) {
-            runs.scripted("bulk-edges", store, /* count= */ 30, BulkEdges::machine, BulkEdges::run);
+            runs.addScriptedRuns("bulk-edges", store, /* count= */ 30, BulkEdges::machine, BulkEdges::run);
             // Each size needs five chunks of a slab, which makes its table of chunks grow. A chunk holds the tags of 4
             // pages of 64K, or 16 of 16K, or 64 of 4K.
             addBulkStress(runs, store, /* count= */ 1, /* pages= */ 20, /* granules= */ 4096);
@@ -49,17 +49,17 @@ final class ScriptedSuiteParts {
     }
 
     /**
-     * The script {@link BulkReach} counts the PTEs that each fast loop handles. It uses only the tag stores that can
+     * The script {@link FastLoopCheck} counts the PTEs that each fast loop handles. It uses only the tag stores that can
      * tell which slots have no tags, because the fast loop of swap-in needs that information.
      */
     static void fastLoops(SuiteRuns runs) {
         for (Design design : List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED)) {
-            runs.scripted("bulk-plain", design, /* count= */ 8, BulkReach::machine, BulkReach::run);
+            runs.addScriptedRuns("bulk-plain", design, /* count= */ 8, FastLoopCheck::machine, FastLoopCheck::run);
         }
     }
 
     static void largeFolios(SuiteRuns runs) {
-        runs.scripted("large-folios", Reference.MTE, /* count= */ 200, LargeFolioMix::machine, LargeFolioMix::run);
+        runs.addScriptedRuns("large-folios", Reference.MTE, /* count= */ 200, LargeFolioMix::machine, LargeFolioMix::run);
     }
 
     static void sizeThresholds(SuiteRuns runs) {
@@ -69,22 +69,22 @@ final class ScriptedSuiteParts {
             String constructorArguments = "(" + pagesInMemory + ")";
             Design store = SuiteDesigns.load(MteSpilled.class, constructorArguments);
             addBulkStress(runs, store, /* count= */ 2, /* pages= */ 80, /* granules= */ 4);
-            runs.scripted("bulk-mix", store, /* count= */ 10, BulkMix::machine, BulkMix::run);
+            runs.addScriptedRuns("bulk-mix", store, /* count= */ 10, BulkMix::machine, BulkMix::run);
         }
         // Some data structures change their form above a size, such as from an array to a hash table. The machines of
         // LargeForms lie just above these sizes.
-        runs.scripted("slab-of-tags", Reference.MTE, /* count= */ 8, LargeForms::slabOfTags, BulkMix::run);
-        runs.scripted(
+        runs.addScriptedRuns("slab-of-tags", Reference.MTE, /* count= */ 8, SizeThresholdScripts::slabOfTags, BulkMix::run);
+        runs.addScriptedRuns(
                 "slab-of-tags",
                 Reference.MTE,
                 /* count= */ 1,
-                BulkStress.machine(LargeForms.FRAMES_FOR_SLAB, LargeForms.GRANULES_64K),
+                BulkStress.machine(SizeThresholdScripts.FRAMES_FOR_SLAB, SizeThresholdScripts.GRANULES_64K),
                 BulkStress::run);
-        runs.scripted("many-ptes", Reference.MTE, /* count= */ 1, LargeForms::manyPtes, LargeForms::shareAndPin);
-        runs.scripted("wide-counts", Reference.MTE, /* count= */ 1, LargeForms::wideCounts, LargeForms::shareWidely);
+        runs.addScriptedRuns("many-ptes", Reference.MTE, /* count= */ 1, SizeThresholdScripts::manyPtes, SizeThresholdScripts::shareAndPin);
+        runs.addScriptedRuns("wide-counts", Reference.MTE, /* count= */ 1, SizeThresholdScripts::wideCounts, SizeThresholdScripts::shareWidely);
     }
 
     private static void addBulkStress(SuiteRuns runs, Design store, int count, int pages, int granules) {
-        runs.scripted("bulk-stress", store, count, BulkStress.machine(pages, granules), BulkStress::run);
+        runs.addScriptedRuns("bulk-stress", store, count, BulkStress.machine(pages, granules), BulkStress::run);
     }
 }

@@ -45,14 +45,14 @@ final class SuiteRuns {
     }
 
     /** Returns a preset of these bounds that allows every operation. */
-    static Preset preset(String name, Bounds bounds) {
+    static Preset presetWithAllOperations(String name, Bounds bounds) {
         return new Preset(name, "a machine of the suite", bounds, Preset.MORE, Set.of());
     }
 
     /** Adds the first {@code count} runs of a search. */
-    void search(RunSchedule schedule, int count) {
+    void addFirstRuns(RunSchedule schedule, int count) {
         for (int number = 0; number < count; number++) {
-            runs.add(schedule.run(number, nextSeed()));
+            runs.add(schedule.planRun(number, nextSeed()));
         }
     }
 
@@ -60,29 +60,29 @@ final class SuiteRuns {
      * Adds three groups of a search's runs: all replays of seeded (deliberately planted) bugs, the first
      * {@code shortRuns} short runs, and one stress run for each predicate, on the first machine that matches it.
      */
-    void sample(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> stressRuns) {
-        search(schedule, schedule.replays());
+    void addReplaysAndSample(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> stressRuns) {
+        addFirstRuns(schedule, schedule.replayCount());
         for (int turn = 0; turn < shortRuns; turn++) {
-            runs.add(schedule.shortRun(turn, nextSeed()));
+            runs.add(schedule.planShortRun(turn, nextSeed()));
         }
         for (Predicate<Bounds> kind : stressRuns) {
-            runs.add(schedule.stressRun(preset -> kind.test(preset.bounds()), nextSeed()));
+            runs.add(schedule.planStressRun(preset -> kind.test(preset.bounds()), nextSeed()));
         }
     }
 
-    void sample(RunSchedule schedule, int shortRuns) {
-        sample(schedule, shortRuns, List.of());
+    void addReplaysAndSample(RunSchedule schedule, int shortRuns) {
+        addReplaysAndSample(schedule, shortRuns, List.of());
     }
 
     /**
      * Adds replays and then short runs, {@code count} in all. In each, the implementation's state is saved and restored
      * at boot and after every few steps.
      */
-    void withSnapshots(RunSchedule schedule, int count) {
+    void addRunsWithSnapshots(RunSchedule schedule, int count) {
         for (int number = 0; number < count; number++) {
-            PlannedRun original = number < schedule.replays()
-                    ? schedule.run(number, nextSeed())
-                    : schedule.shortRun(AFTER_SWEEPS + number, nextSeed());
+            PlannedRun original = number < schedule.replayCount()
+                    ? schedule.planRun(number, nextSeed())
+                    : schedule.planShortRun(AFTER_SWEEPS + number, nextSeed());
             // Successive runs take their snapshots after different steps.
             int phase = number % STEPS_PER_SNAPSHOT;
             runs.add(new PlannedRun(
@@ -100,7 +100,7 @@ final class SuiteRuns {
      *
      * @param name the name of the runs' preset in reports
      */
-    void scripted(
+    void addScriptedRuns(
             String name,
             Design design,
             int count,
@@ -110,7 +110,7 @@ final class SuiteRuns {
             long runSeed = nextSeed();
             // The machine is drawn from the complement of the seed, to be independent of the script's draws.
             Bounds bounds = machine.apply(RandomNumbers.of(~runSeed));
-            Preset preset = DesignPresets.withProfileOfDesign(preset(name, bounds), design);
+            Preset preset = DesignPresets.withProfileOfDesign(presetWithAllOperations(name, bounds), design);
             boolean mayDifferFromReference = SuiteDesigns.contains(design) || design == Mte2020Design.CACHED;
             Compare compare = mayDifferFromReference ? Compare.REFINEMENT : Compare.STATE;
             runs.add(new PlannedRun(PlannedRun.Origin.FRESH, design, compare, preset, MAX_STEPS, run -> {

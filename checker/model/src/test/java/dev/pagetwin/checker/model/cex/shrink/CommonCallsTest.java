@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 /** Any call that frees a swap slot shows this leak. MADV_FREE takes one step for that, and munmap two. */
 class CommonCallsTest {
     private static final SeededBug LEAK = SeededBugs.named("swap-range-free-forgets-invalidate");
-    private static final Counterexample COMMITTED = LEAK.committed();
+    private static final Counterexample COMMITTED = LEAK.committedCounterexample();
     private static final Bounds BOUNDS = COMMITTED.bounds();
     private static final int STEPS_TO_SWAP_OUT = 6;
 

@@ -114,7 +114,7 @@ class ShardsTest {
     @Test
     void theWorkersChangeNoFailureAndGoOnPastKnownOnes() {
         List<RandomSearch> searches = searches(Mte2020Design.POSTED);
-        Set<RandomSearch.Found> failures = new HashSet<>();
+        Set<RandomSearch.FailingRun> failures = new HashSet<>();
         for (RandomSearch search : searches) {
             failures.add(search.run(
                     1,
@@ -132,7 +132,7 @@ class ShardsTest {
     void anInterruptKeepsTheCoverage() {
         RandomSearch search = searches(Designs.reference()).get(0);
         assertThat(search.run(
-                        7, Limit.ofSteps(10_000_000).or(() -> search.coverage().steps() > 0), Progress.NONE))
+                        7, Limit.ofSteps(10_000_000).withStopSignal(() -> search.coverage().steps() > 0), Progress.NONE))
                 .isNull();
         assertThat(search.coverage().steps()).isBetween(1L, 100_000L);
     }

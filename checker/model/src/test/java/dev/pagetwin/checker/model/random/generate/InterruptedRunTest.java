@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.design.StoreDesign;
 import dev.pagetwin.checker.model.random.generate.Activities.Kind;
-import dev.pagetwin.checker.model.random.generate.Situation.Memory;
-import dev.pagetwin.checker.model.random.generate.Situation.Obstacle;
-import dev.pagetwin.checker.model.random.generate.Situation.Place;
-import dev.pagetwin.checker.model.random.generate.Situation.TagStorage;
-import dev.pagetwin.checker.model.random.generate.Situation.Tagging;
+import dev.pagetwin.checker.model.random.generate.RaceSituation.Memory;
+import dev.pagetwin.checker.model.random.generate.RaceSituation.Obstacle;
+import dev.pagetwin.checker.model.random.generate.RaceSituation.NeighbourPlace;
+import dev.pagetwin.checker.model.random.generate.RaceSituation.TagStorage;
+import dev.pagetwin.checker.model.random.generate.RaceSituation.Tagging;
 import dev.pagetwin.spec.Profile.Device;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
@@ -33,7 +33,7 @@ class InterruptedRunTest {
                     Obstacle.PROT_NONE, Obstacle.PIN
                 });
         Set<List<Object>> pairs =
-                RUNS.stream().flatMap(run -> run.pairs().stream()).collect(Collectors.toCollection(HashSet::new));
+                RUNS.stream().flatMap(run -> run.testedPairs().stream()).collect(Collectors.toCollection(HashSet::new));
         assertThat(pairs.add(List.of(Memory.SHMEM, Obstacle.PIN)))
                 .as("the one pair that the model lacks")
                 .isTrue();
@@ -45,7 +45,7 @@ class InterruptedRunTest {
                                 Stream.of(second).forEach(b -> assertThat(pairs).contains(List.of(a, b))));
             }
         }
-        for (Place place : Place.values()) {
+        for (NeighbourPlace place : NeighbourPlace.values()) {
             Stream.of(Memory.values(), Device.values(), TagStorage.values())
                     .flatMap(Stream::of)
                     .forEach(value -> assertThat(pairs).contains(List.of(value, place)));
@@ -56,7 +56,7 @@ class InterruptedRunTest {
     @Test
     void eachStartStateIsWhatItsRowSays() {
         for (InterruptedRun run : RUNS) {
-            Situation row = run.situation();
+            RaceSituation row = run.situation();
             Mm mm = run.start().state().mm(MmId.of(0));
             Va own = Va.of(row.bounds().vas() / 2 - 1);
 
@@ -74,22 +74,22 @@ class InterruptedRunTest {
                 assertThat(mm.vmas().at(neighbour).mte())
                         .as("%s", row)
                         .isEqualTo(row.tagging().neighbourHasTags());
-                assertThat(mm.page(neighbour) == null).as("%s", row).isEqualTo(row.neighbour() == Place.IN_SWAP);
+                assertThat(mm.page(neighbour) == null).as("%s", row).isEqualTo(row.neighbour() == NeighbourPlace.IN_SWAP);
             }
         }
     }
 
     @Test
     void aSwapFaultMeetsEachCombinationOfTaggingNeighbourAndDevice() {
-        List<Situation> rows = RUNS.stream()
+        List<RaceSituation> rows = RUNS.stream()
                 .filter(run -> run.suspendsSwapFault() && run.victim().kind() == Kind.READ)
                 .map(InterruptedRun::situation)
                 .toList();
         for (Tagging tagging : Tagging.values()) {
-            for (Place place : tagging.hasNeighbour() ? List.of(Place.values()) : List.of(Place.RESIDENT)) {
+            for (NeighbourPlace place : tagging.hasNeighbour() ? List.of(NeighbourPlace.values()) : List.of(NeighbourPlace.RESIDENT)) {
                 for (Device device : Device.values()) {
                     assertThat(rows)
-                            .contains(new Situation(
+                            .contains(new RaceSituation(
                                     Memory.PRIVATE, device, TagStorage.STATIC, tagging, place, Obstacle.NONE));
                 }
             }

@@ -48,7 +48,7 @@ class RejectionScopeTest {
         for (int seed = 0; seed < LOOKS; seed++) {
             Machine m = Machine.boot(preset.bounds());
             int step = 0;
-            for (Op op : generator.trace(m, seed)) {
+            for (Op op : generator.stepsOnSpecification(m, seed)) {
                 m = op.apply(m).machine();
                 if (++step % EVERY == 0) {
                     states.add(m);
@@ -68,7 +68,7 @@ class RejectionScopeTest {
                 Rejection rejection = op.guard(m);
                 if (rejection == null) {
                     enabled.add(subject);
-                } else if (subject >= 0 && RejectionScope.of(kind, op).contains(rejection)) {
+                } else if (subject >= 0 && FirstArgumentRejections.forStep(kind, op).contains(rejection)) {
                     hopeless.put(subject, rejection);
                 }
             }
@@ -80,7 +80,7 @@ class RejectionScopeTest {
     @Test
     void mostOperationsHaveAScopedRejection() {
         long scoped = Ops.KINDS.stream()
-                .filter(kind -> kind.rejections().stream().anyMatch(RejectionScope.of(kind)::contains))
+                .filter(kind -> kind.rejections().stream().anyMatch(FirstArgumentRejections.forKind(kind)::contains))
                 .count();
         assertThat(scoped).isGreaterThan(Ops.KINDS.size() * 3L / 4);
     }
@@ -89,6 +89,6 @@ class RejectionScopeTest {
     private static int subject(OpKind kind, Op op) {
         Object first = kind.args().isEmpty() ? null : kind.args().get(0).of(op);
         boolean tells = first instanceof MmId || first instanceof Pfn;
-        return tells && first instanceof Id id && id.index() < RejectionScope.MAX ? id.index() : -1;
+        return tells && first instanceof Id id && id.index() < FirstArgumentRejections.MAX_VALUES ? id.index() : -1;
     }
 }

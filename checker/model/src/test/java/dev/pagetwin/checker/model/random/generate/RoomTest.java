@@ -35,7 +35,7 @@ class RoomTest {
             Generator generator = new Generator(preset);
             for (int seed = 0; seed < WALKS; seed++) {
                 Machine m = Machine.boot(preset.bounds());
-                for (Op op : generator.trace(m, seed)) {
+                for (Op op : generator.stepsOnSpecification(m, seed)) {
                     Outcome outcome = op.apply(m);
                     if (sight.is(m, op, outcome)) {
                         return true;

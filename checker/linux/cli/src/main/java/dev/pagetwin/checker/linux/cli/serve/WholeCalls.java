@@ -41,7 +41,7 @@ public final class WholeCalls implements Moves {
             return ServedModel.openFile(file, selected, compare).withMoves(new WholeCalls());
         }
         Design design = selected == null ? Designs.reference() : selected;
-        Litmus test = LitmusFiles.read(CexFiles.named(file)).forPageSize(DesignColumn.PAGE_SIZE);
+        Litmus test = LitmusFiles.read(CexFiles.resolveArgument(file)).forPageSize(DesignColumn.PAGE_SIZE);
         Litmus.Case first = test.cases().get(0);
         SizedRun run = new CaseRunner(design, compare).example(test, first.withProgram(first.withoutReadBack()));
         return ServedModel.openRun(run, design, compare).withMoves(new WholeCalls());

@@ -120,7 +120,7 @@ final class Saves implements AutoCloseable {
     private Stamps watchAndStampFiles() {
         Map<Path, String> tests = new LinkedHashMap<>();
         for (Path argument : inputs.tests()) {
-            for (Path test : testsOf(CexFiles.named(argument))) {
+            for (Path test : testsOf(CexFiles.resolveArgument(argument))) {
                 String stamp = filesOf(test).stream().map(this::watchAndStamp).collect(Collectors.joining());
                 // An empty stamp means that the files are missing. A kernel selftest is kept anyway, because the patch
                 // series may add it.

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  *
  * @param places the values from which the arguments are drawn
  */
-record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
+record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random) {
     /** How often the arguments of a call without effect are drawn again. */
     private static final int REDRAWS = 12;
 
@@ -35,10 +35,10 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
      * The processes that call, and the numbers at which ranges begin and end. A value may be listed twice to make it
      * likelier.
      */
-    record Places(List<MmId> mms, List<Integer> addresses, List<Integer> frames, List<Integer> slots) {
+    record ArgumentPool(List<MmId> mms, List<Integer> addresses, List<Integer> frames, List<Integer> slots) {
         /** All processes, addresses, frames and slots, each with a preference for number 0. */
-        static Places anywhere(Bounds bounds) {
-            return new Places(
+        static ArgumentPool anywhere(Bounds bounds) {
+            return new ArgumentPool(
                     mostlyFirst(bounds.mms()).stream().map(MmId::of).toList(),
                     mostlyFirst(bounds.vas()),
                     mostlyFirst(bounds.pages()),
@@ -84,7 +84,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
     }
 
     /** Draws a swap configuration: when tags are saved, the slot cache, the kind of device, and scrubbing. */
-    static Profile profile(RandomNumbers random) {
+    static Profile randomSwapProfile(RandomNumbers random) {
         return new Profile(
                 random.oneIn(5) ? Profile.SaveAt.UNMAP : Profile.SaveAt.WRITEBACK,
                 /* slotCache= */ random.nextBoolean(),
@@ -96,7 +96,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
      * Draws a call of a random kind. Most arguments would leave the machine unchanged, so five times in six they are
      * drawn again until the call has an effect.
      */
-    Op call(Machine m) {
+    Op drawCall(Machine m) {
         Kind kind = random.pick(Kind.WEIGHTED);
         Op call = callOfKind(kind);
         int redraws = random.oneIn(6) ? 0 : REDRAWS;
@@ -136,7 +136,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
             case MREMAP -> random.nextBoolean() ? mremap(mm, va, len) : mremap(mm, Va.of(from), 1 + random.nextInt(4));
             case POPULATE -> new Bulk.Populate(mm, va, len, page, random.nextInt(bounds.data()));
             case SET_TAGS ->
-                new Bulk.SetTags(mm, va, len, random.ofAnyScale(bounds.granules()), random.nextInt(bounds.tags()));
+                new Bulk.SetTags(mm, va, len, random.nextLogUniform(bounds.granules()), random.nextInt(bounds.tags()));
             case SWAP_OUT -> new Bulk.SwapOut(mm, va, len, SlotId.of(random.pick(places.slots) % bounds.slots()));
             case SWAP_IN -> new Bulk.SwapIn(mm, va, len, page);
             case SWAPOFF -> new Bulk.Swapoff(random.pick(bounds.deviceIds()), page);

@@ -23,19 +23,19 @@ import dev.pagetwin.spec.state.Va;
  * so the other tests could pass without ever entering a loop. This script therefore counts the PTEs that each loop has
  * handled.
  */
-final class BulkReach {
+final class FastLoopCheck {
     private static final MmId MM = MmId.of(0);
     private static final MmId CHILD = MmId.of(1);
     private static final int MOST_PAGES = 12;
 
     private final LiveRun run;
 
-    private BulkReach(LiveRun run) {
+    private FastLoopCheck(LiveRun run) {
         this.run = run;
     }
 
     static Bounds machine(RandomNumbers random) {
-        Profile profile = BulkDraws.profile(random).withTagHandling(Profile.SaveAt.WRITEBACK, /* scrubs= */ false);
+        Profile profile = RandomBulkCalls.randomSwapProfile(random).withTagHandling(Profile.SaveAt.WRITEBACK, /* scrubs= */ false);
         return new Bounds(
                 /* mms= */ 2,
                 /* vas= */ 3 * MOST_PAGES,
@@ -49,7 +49,7 @@ final class BulkReach {
 
     /** @throws Unsupported if a loop leaves PTEs to the slow path */
     static void run(LiveRun run, RandomNumbers random) {
-        new BulkReach(run).takeCalls(random);
+        new FastLoopCheck(run).takeCalls(random);
     }
 
     private void takeCalls(RandomNumbers random) {
@@ -60,31 +60,31 @@ final class BulkReach {
         boolean mte = random.nextBoolean();
         run.take(new Mmap(MM, low, pages, Prot.RW, mte));
         // The first page takes the slow path, which checks that the VMA allows the fault.
-        expect(new Bulk.Populate(MM, low, pages, frame, /* data= */ 1), FastLoop.POPULATE, pages - 1);
-        expect(new Bulk.Mprotect(MM, low, pages, Prot.NONE, mte), FastLoop.PROTECT, pages);
-        expect(new Bulk.Mprotect(MM, low, pages, Prot.RW, mte), FastLoop.PROTECT_BY_PAGE, pages);
-        expect(new Bulk.Mremap(MM, low, pages, pages, high), FastLoop.MOVE, pages);
+        callAndExpectFastLoop(new Bulk.Populate(MM, low, pages, frame, /* data= */ 1), FastLoop.POPULATE, pages - 1);
+        callAndExpectFastLoop(new Bulk.Mprotect(MM, low, pages, Prot.NONE, mte), FastLoop.PROTECT, pages);
+        callAndExpectFastLoop(new Bulk.Mprotect(MM, low, pages, Prot.RW, mte), FastLoop.PROTECT_BY_PAGE, pages);
+        callAndExpectFastLoop(new Bulk.Mremap(MM, low, pages, pages, high), FastLoop.MOVE, pages);
         if (!mte) {
             SlotId slot = SlotId.of(random.nextInt(MOST_PAGES));
-            expect(new Bulk.SwapOut(MM, high, pages, slot), FastLoop.SWAP_OUT, pages);
-            expect(new Bulk.Mremap(MM, high, pages, pages, low), FastLoop.MOVE, pages);
-            expect(new Bulk.SwapIn(MM, low, pages, frame), FastLoop.SWAP_IN, pages);
-            expect(new Bulk.SwapOut(MM, low, pages, slot), FastLoop.SWAP_OUT, pages);
-            expect(new Bulk.Swapoff(SwapDeviceId.FIRST, frame), FastLoop.SWAP_IN, pages);
+            callAndExpectFastLoop(new Bulk.SwapOut(MM, high, pages, slot), FastLoop.SWAP_OUT, pages);
+            callAndExpectFastLoop(new Bulk.Mremap(MM, high, pages, pages, low), FastLoop.MOVE, pages);
+            callAndExpectFastLoop(new Bulk.SwapIn(MM, low, pages, frame), FastLoop.SWAP_IN, pages);
+            callAndExpectFastLoop(new Bulk.SwapOut(MM, low, pages, slot), FastLoop.SWAP_OUT, pages);
+            callAndExpectFastLoop(new Bulk.Swapoff(SwapDeviceId.FIRST, frame), FastLoop.SWAP_IN, pages);
         }
         Va start = mte ? high : low;
-        expect(new Bulk.Fork(MM, CHILD), FastLoop.FORK, pages);
-        expect(new Bulk.Exit(CHILD), FastLoop.ZAP, pages);
+        callAndExpectFastLoop(new Bulk.Fork(MM, CHILD), FastLoop.FORK, pages);
+        callAndExpectFastLoop(new Bulk.Exit(CHILD), FastLoop.ZAP, pages);
         // A move zaps its destination and the tail that it cuts off.
         boolean movesUp = random.nextBoolean();
         Va source = movesUp ? start : start.plus(1);
         Va destination = movesUp ? start.plus(2) : start;
-        expect(new Bulk.Mremap(MM, source, /* len= */ 2, /* size= */ 1, destination), FastLoop.ZAP, /* ptes= */ 2);
-        expect(new Bulk.Munmap(MM, start.plus(3), pages - 3), FastLoop.ZAP, pages - 3);
+        callAndExpectFastLoop(new Bulk.Mremap(MM, source, /* len= */ 2, /* size= */ 1, destination), FastLoop.ZAP, /* ptes= */ 2);
+        callAndExpectFastLoop(new Bulk.Munmap(MM, start.plus(3), pages - 3), FastLoop.ZAP, pages - 3);
     }
 
     /** Makes the call, and requires that the loop has handled exactly so many PTEs. */
-    private void expect(Bulk call, FastLoop loop, int ptes) {
+    private void callAndExpectFastLoop(Bulk call, FastLoop loop, int ptes) {
         Implementation impl = run.twin().implementation();
         long before = impl.batchedPtes(loop);
         run.take(call);

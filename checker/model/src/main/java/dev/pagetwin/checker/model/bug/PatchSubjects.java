@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.bug;
 
 /** Quoted subjects of the patches and patch series that several bug origins cite. */
-final class Subjects {
+final class PatchSubjects {
     static final String ADI_FIX =
             "\"mm/rmap: fix missing swap_free() in try_to_unmap() after arch_unmap_one() failed\"";
     static final String MTE_SWAP = "\"arm64: mte: Enable swap of tagged pages\"";
@@ -12,5 +12,5 @@ final class Subjects {
     static final String LAZYFREE = "\"mm/madvise: enhance lazyfreeing with mTHP in madvise_free\"";
     static final String RESTORE_FIX = "\"mm: call arch_swap_restore() from do_swap_page()\"";
 
-    private Subjects() {}
+    private PatchSubjects() {}
 }

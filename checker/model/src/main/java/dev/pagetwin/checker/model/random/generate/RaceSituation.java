@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * The setting of an {@link InterruptedRun}, which is a test that interrupts one activity on a folio with other
  * activities. A situation says what kind of folio that is, and what machine surrounds it. Each component is one
  * dimension of a table of test cases, and one situation is a <em>row</em> of that table. There are too many rows to
- * run, so {@link #covering} picks a few by pairwise testing: any two values of different dimensions, such as shmem and
+ * run, so {@link #coveringAllPairs} picks a few by pairwise testing: any two values of different dimensions, such as shmem and
  * a synchronous device, occur together in some picked row.
  *
  * <p>A situation also builds its machine, in {@link #bounds}. {@link RaceStartStates} builds the states of that machine
@@ -23,8 +23,8 @@ import java.util.stream.Stream;
  * @param neighbour where the neighbour is, if {@code tagging} says that there is one. The neighbour is a second folio,
  *     which can take over a slot or a frame that has just been freed
  */
-record Situation(
-        Memory memory, Device device, TagStorage tagStorage, Tagging tagging, Place neighbour, Obstacle obstacle) {
+record RaceSituation(
+        Memory memory, Device device, TagStorage tagStorage, Tagging tagging, NeighbourPlace neighbour, Obstacle obstacle) {
     /** What the folio is: one private anonymous page, one shmem page, or an anonymous folio of two pages. */
     enum Memory {
         PRIVATE,
@@ -76,7 +76,7 @@ record Situation(
     }
 
     /** Where the neighbour is. */
-    enum Place {
+    enum NeighbourPlace {
         RESIDENT,
         IN_SWAP
     }
@@ -101,8 +101,8 @@ record Situation(
      * Picks a few rows that together contain every possible pair of values. Only rows whose machine passes
      * {@code applies} are considered.
      */
-    static List<Situation> covering(Predicate<Bounds> applies) {
-        List<Situation> rows = new ArrayList<>();
+    static List<RaceSituation> coveringAllPairs(Predicate<Bounds> applies) {
+        List<RaceSituation> rows = new ArrayList<>();
         for (Memory memory : Memory.values()) {
             for (Device device : Device.values()) {
                 for (TagStorage storage : TagStorage.values()) {
@@ -111,20 +111,20 @@ record Situation(
             }
         }
         rows.removeIf(row -> !applies.test(row.bounds()));
-        return Pairs.choose(rows, row -> row.pairs(/* further= */ List.of()));
+        return PairwiseSelection.chooseCovering(rows, row -> row.testedPairs(/* further= */ List.of()));
     }
 
     /**
      * Lists every row for a private page without an obstacle whose machine passes {@code applies}. All rows have the
      * same {@link TagStorage}, namely the first constant for which any row passes.
      */
-    static List<Situation> ofPrivatePages(Predicate<Bounds> applies) {
+    static List<RaceSituation> ofPrivatePages(Predicate<Bounds> applies) {
         for (TagStorage storage : TagStorage.values()) {
-            List<Situation> rows = Stream.of(Device.values())
+            List<RaceSituation> rows = Stream.of(Device.values())
                     .flatMap(device -> rowsOf(Memory.PRIVATE, device, storage).stream())
                     .filter(row -> row.obstacle == Obstacle.NONE && applies.test(row.bounds()))
                     // Without a neighbour its place means nothing, so one of the two rows suffices.
-                    .filter(row -> row.tagging.hasNeighbour() || row.neighbour == Place.RESIDENT)
+                    .filter(row -> row.tagging.hasNeighbour() || row.neighbour == NeighbourPlace.RESIDENT)
                     .toList();
             if (!rows.isEmpty()) {
                 return rows;
@@ -134,14 +134,14 @@ record Situation(
     }
 
     /** All rows that have these three values. */
-    private static List<Situation> rowsOf(Memory memory, Device device, TagStorage storage) {
-        List<Situation> rows = new ArrayList<>();
+    private static List<RaceSituation> rowsOf(Memory memory, Device device, TagStorage storage) {
+        List<RaceSituation> rows = new ArrayList<>();
         for (Tagging tagging : Tagging.values()) {
-            for (Place place : Place.values()) {
+            for (NeighbourPlace place : NeighbourPlace.values()) {
                 for (Obstacle obstacle : Obstacle.values()) {
                     // These runs pin only anonymous pages.
                     if (memory != Memory.SHMEM || !obstacle.hasPin()) {
-                        rows.add(new Situation(memory, device, storage, tagging, place, obstacle));
+                        rows.add(new RaceSituation(memory, device, storage, tagging, place, obstacle));
                     }
                 }
             }
@@ -158,7 +158,7 @@ record Situation(
      *
      * @param further the values of dimensions that the caller adds to the table; they are paired like the row's own
      */
-    List<List<Object>> pairs(List<Object> further) {
+    List<List<Object>> testedPairs(List<Object> further) {
         List<Object> values = new ArrayList<>(values());
         values.addAll(further);
         // A row with both obstacles tests only one pair: the two obstacles together.
@@ -205,7 +205,7 @@ record Situation(
      * a pair, the list is only compared for equality. It is empty if the row has an obstacle, which cuts those paths
      * short.
      */
-    List<Object> paths() {
+    List<Object> valuesThatSelectCodePaths() {
         if (obstacle != Obstacle.NONE) {
             return List.of();
         }

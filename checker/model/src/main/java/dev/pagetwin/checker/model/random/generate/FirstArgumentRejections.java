@@ -40,9 +40,9 @@ import java.util.Set;
  * those are rejected, the generator can stop sampling that kind of operation. {@code RejectionScopeTest} checks against
  * all operations that this skips no valid one.
  */
-final class RejectionScope {
+final class FirstArgumentRejections {
     /** The number of address spaces or pages that fit in the bitmap. */
-    static final int MAX = Long.SIZE;
+    static final int MAX_VALUES = Long.SIZE;
 
     private static final Set<Rejection> NONE = EnumSet.noneOf(Rejection.class);
     private static final Set<Rejection> OF_MM = EnumSet.of(NO_SUCH_MM, NO_SUCH_CALL, MMAP_LOCKED, LAST_MM);
@@ -68,21 +68,21 @@ final class RejectionScope {
             NOT_MAPPED,
             PINNED);
 
-    private RejectionScope() {}
+    private FirstArgumentRejections() {}
 
     /**
      * The rejections of this operation that apply to all of its kind on the same address space or page. A folio split
      * to order 0 may succeed where a split to a higher order is rejected, and a fault may map one page where it
      * cannot map a large folio.
      */
-    static Set<Rejection> of(OpKind kind, Op op) {
+    static Set<Rejection> forStep(OpKind kind, Op op) {
         boolean largeSplit = op instanceof Split split && (split.into() > 0 || split.uneven());
         boolean largeSwapIn = op instanceof WritableSwapIn swapIn && swapIn.large();
-        return largeSplit || largeSwapIn ? NONE : of(kind);
+        return largeSplit || largeSwapIn ? NONE : forKind(kind);
     }
 
     /** The reasons that can depend on the first argument alone for this kind of operation. */
-    static Set<Rejection> of(OpKind kind) {
+    static Set<Rejection> forKind(OpKind kind) {
         Class<?> first = kind.args().isEmpty() ? null : kind.args().get(0).type();
         if (first == MmId.class) {
             return OF_MM;

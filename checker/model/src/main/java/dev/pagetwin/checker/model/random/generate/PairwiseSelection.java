@@ -15,15 +15,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * together in some case also do so in a chosen case. The method is greedy: it keeps adding the case that covers the
  * most pairs that are not covered yet. If every combination of values is possible, {@link PairwiseTable} is simpler.
  */
-final class Pairs {
-    private Pairs() {}
+final class PairwiseSelection {
+    private PairwiseSelection() {}
 
     /**
      * Chooses a subset of the given cases that covers every pair which any of them has.
      *
      * @param pairsOf the pairs that a case tests, each as a value with {@code equals}
      */
-    static <T> List<T> choose(List<T> cases, Function<T, List<?>> pairsOf) {
+    static <T> List<T> chooseCovering(List<T> cases, Function<T, List<?>> pairsOf) {
         Map<@Nullable Object, Integer> pairNumbers = new HashMap<>();
         // For each case, its pairs that no chosen case covers yet.
         List<BitSet> uncovered = new ArrayList<>();

@@ -32,7 +32,7 @@ import java.util.List;
  * another representation above a size, such as from an array to a hash table. All other test machines lie below these
  * thresholds, and the machines here lie just above them. {@link SuitePart#SIZE_THRESHOLDS} runs them.
  */
-final class LargeForms {
+final class SizeThresholdScripts {
     static final int GRANULES_64K = 4096;
 
     /**
@@ -46,7 +46,7 @@ final class LargeForms {
 
     private static final int WIDE_FOLIO_PAGES = 1 << WIDE_ORDER;
 
-    private LargeForms() {}
+    private SizeThresholdScripts() {}
 
     static Bounds slabOfTags(RandomNumbers random) {
         return BulkMix.machine(random).withGranules(GRANULES_64K).withPages(FRAMES_FOR_SLAB);
@@ -65,7 +65,7 @@ final class LargeForms {
                         /* granules= */ 1,
                         /* tags= */ 16,
                         /* data= */ 16,
-                        BulkDraws.profile(random))
+                        RandomBulkCalls.randomSwapProfile(random))
                 .withOffsets(4);
     }
 
