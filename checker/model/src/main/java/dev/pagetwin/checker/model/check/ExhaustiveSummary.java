@@ -102,7 +102,6 @@ final class ExhaustiveSummary {
         Set<String> goals = new TreeSet<>();
         for (ExplorationResult row : rows) {
             Widening widening = row.settings().preset().widening();
-            // wideStates() counts the states that are in that situation, and goal() describes the situation.
             if (widening != null && row.statesMeetingWideningGoal() > 0) {
                 goals.add(widening.goal());
             }

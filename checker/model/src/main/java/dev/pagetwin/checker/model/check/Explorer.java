@@ -30,8 +30,8 @@ import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs one exhaustive search, on threads or on a cluster, and shows its progress. A {@link ExplorationSettings} describes the
- * search: the preset (machine configuration), the design and the limits.
+ * Runs one exhaustive search, on threads or on a cluster, and shows its progress. The {@link ExplorationSettings}
+ * describe the search: the preset (machine configuration), the design and the limits.
  *
  * @param options the settings of a search on threads
  */

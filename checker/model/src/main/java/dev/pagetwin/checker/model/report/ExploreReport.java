@@ -30,9 +30,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * preset is meant to test; see {@link #gaps}. {@link ExploreText}, {@link ExploreJson} and {@link ExploreTable} format
  * the report.
  *
- * <p>A <em>row</em> is the result of one preset, and is <em>exhausted</em> if its search has visited every state. A
- * row's {@code question()} holds the settings of its search. The <em>design</em> (the implementation under test) may
- * declare conditions with {@code @Sometimes}. Each condition must hold in at least one state. A <em>property</em> is an
+ * <p>A <em>row</em> is the result of one preset, and is <em>exhausted</em> if its search has visited every state. The
+ * <em>design</em> (the implementation under test) may declare conditions with {@code @Sometimes}.
+ * Each condition must hold in at least one state. A <em>property</em> is an
  * invariant or a monitor, and a <em>monitor</em> is a rule for the hardware events of a step.
  *
  * @param subject what was explored, in words
@@ -166,8 +166,7 @@ public record ExploreReport(
         if (row.featuresNeverTogether()) {
             gaps.add("its features never acted on the same page");
         }
-        // A widened preset has been made larger to reach some goal, such as two pages in swap at once. wideStates()
-        // counts the states that meet that goal.
+        // A widened preset has been made larger to reach some goal, such as two pages in swap at once.
         Widening widening = row.settings().preset().widening();
         if (widening != null && row.isExhausted() && row.statesMeetingWideningGoal() == 0) {
             gaps.add("it never had " + widening.goal());

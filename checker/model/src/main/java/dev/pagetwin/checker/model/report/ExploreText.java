@@ -57,7 +57,6 @@ final class ExploreText {
         List<String> lines = new ArrayList<>();
         if (!proven.isEmpty()) {
             // A busy state has work in progress, and an idle state has none.
-            // tested() counts the states in which a property was checked.
             long busy = proven.stream()
                     .mapToLong(row -> row.statesThatTested(Liveness.CALLS_FINISH))
                     .sum();
