@@ -39,8 +39,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The static methods load a design in three steps:
  *
  * <ol>
- *   <li>A new {@link DesignClassLoader} loads the class. It rewrites the bytecode to detect hangs, check locks and measure
- *       line coverage. A class that a JUnit test has already loaded is therefore loaded a second time.
+ *   <li>A new {@link DesignClassLoader} loads the class. It rewrites the bytecode to detect hangs, check locks and
+ *       measure line coverage. A class that a JUnit test has already loaded is therefore loaded a second time.
  *   <li>{@link DesignConstructors} finds the constructor for the parameters in the design's name.
  *   <li>The {@link Inspector} runs the design on some workloads, to learn in which fields it keeps saved tags. Later
  *       runs look for leaks in those fields.
@@ -81,7 +81,7 @@ public final class UserDesign implements Design {
                 loader.loadedClasses,
                 learnsLeaks,
                 traits.triesLocks(),
-                DesignClassLoading.analyseLeakCheck(type, loader));
+                DesignLoadSteps.analyseLeakCheck(type, loader));
         TestStaticsCheck testStatics = watchStaticFields(type, loader, request.testLoader());
         testStatics.requireUnset();
         this.booter = new UserDesignBooter(type.getSimpleName() + argumentText, instantiator, inspector, testStatics);
@@ -149,8 +149,8 @@ public final class UserDesign implements Design {
 
     /**
      * Loads a design without the inspector's workloads, so that no hook is called yet. Leaks in its fields then go
-     * unnoticed, so the result must not be used to decide PASS or FAIL. {@link DebuggerReplay} uses such a design, so that a
-     * debugger's breakpoint in a hook stops in the counterexample and not in the workloads.
+     * unnoticed, so the result must not be used to decide PASS or FAIL. {@link DebuggerReplay} uses such a design, so
+     * that a debugger's breakpoint in a hook stops in the counterexample and not in the workloads.
      *
      * @param testLoader the class loader of the JUnit test that has already loaded the design; null outside a test
      * @throws DesignException as {@link #load} does
@@ -172,14 +172,14 @@ public final class UserDesign implements Design {
     /** @param learnsLeaks whether the inspector runs its workloads */
     private static UserDesign load(DesignRequest request, boolean learnsLeaks) throws DesignException {
         DesignClassLoader loader = request.newLoader();
-        Class<?> type = DesignClassLoading.loadClass(request, loader);
+        Class<?> type = DesignLoadSteps.loadClass(request, loader);
         try {
-            DesignClassLoading.requireAllHooks(type);
+            DesignLoadSteps.requireAllHooks(type);
             return new UserDesign(request, loader, DesignConstructors.findMatching(type, request.name()), learnsLeaks);
         } catch (DesignException | BadInput e) {
             throw e;
         } catch (Throwable e) {
-            throw DesignClassLoading.explainLoadFailure(request.name(), e);
+            throw DesignLoadSteps.explainLoadFailure(request.name(), e);
         }
     }
 

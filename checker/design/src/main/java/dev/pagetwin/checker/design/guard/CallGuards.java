@@ -18,8 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * blocking, or depending on chance. A guard is code that runs in place of a call of the JDK, such as
  * {@code System.exit}.
  *
- * <p>{@link #ALL} lists every {@link CallGuard}. {@link CallGuardingVisitor} and {@link WorkCountingVisitor} rewrite the
- * design's bytecode so that it calls the public methods of this class. They name those methods in strings.
+ * <p>{@link #ALL} lists every {@link CallGuard}. {@link CallGuardingVisitor} and {@link WorkCountingVisitor} rewrite
+ * the design's bytecode so that it calls the public methods of this class. They name those methods in strings.
  */
 public final class CallGuards {
     private static final List<CallGuard> EXITS = List.of(

@@ -8,8 +8,8 @@ import java.nio.charset.Charset;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Suppresses what a design prints, since a search runs each hook millions of times. For a report, {@link #rerunAndPrint} repeats
- * the failing steps and lets their output through.
+ * Suppresses what a design prints, since a search runs each hook millions of times. For a report,
+ * {@link #rerunAndPrint} repeats the failing steps and lets their output through.
  *
  * <p>The class replaces {@code System.out} and {@code System.err}. A write counts as the design's if one of the
  * design's methods is on the stack, so output through a logger or {@code printStackTrace} is covered too.

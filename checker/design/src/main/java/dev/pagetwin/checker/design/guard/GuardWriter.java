@@ -18,16 +18,17 @@ import org.objectweb.asm.Type;
  * passes through three visitors:
  *
  * <ol>
- *   <li>{@link CallGuardingVisitor} redirects calls to guards. A <em>guard</em> ({@link CallGuard}) is code that runs in
- *       place of a JDK method such as {@code System.exit}. The call becomes an {@code invokedynamic}, which
+ *   <li>{@link CallGuardingVisitor} redirects calls to guards. A <em>guard</em> ({@link CallGuard}) is code that runs
+ *       in place of a JDK method such as {@code System.exit}. The call becomes an {@code invokedynamic}, which
  *       {@link CallGuards#link} connects to the guard. This visitor also inserts <em>refusals</em>. A refusal is a call
  *       that ends the test with a message. It is placed before {@code new Random()}, {@code System.in} and the like.
- *   <li>{@link MonitorReportingVisitor} reports each use of {@code synchronized} to pagetwin's checks of locking. Libraries skip
- *       this visitor.
+ *   <li>{@link MonitorReportingVisitor} reports each use of {@code synchronized} to pagetwin's checks of locking.
+ *       Libraries skip this visitor.
  *   <li>{@link WorkCountingVisitor} counts the method's work, to detect hangs.
  * </ol>
  *
- * <p>A class file from before Java 7 cannot have {@code invokedynamic}, and passes only through {@link WorkCountingVisitor}.
+ * <p>A class file from before Java 7 cannot have {@code invokedynamic}, and passes only through
+ * {@link WorkCountingVisitor}.
  */
 public final class GuardWriter extends ClassVisitor {
     /** The position of the major version in a class file. */

@@ -7,9 +7,9 @@ import java.util.concurrent.locks.StampedLock;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The guards for the methods of the JDK's locks. Each guard makes the call without blocking (see {@link WaitGuards}), and
- * reports to {@link JavaLocks} what it has taken or released. A trylock fails if the test says that another CPU holds
- * the lock.
+ * The guards for the methods of the JDK's locks. Each guard makes the call without blocking (see {@link WaitGuards}),
+ * and reports to {@link JavaLocks} what it has taken or released. A trylock fails if the test says that another CPU
+ * holds the lock.
  */
 final class LockGuards {
     static final List<CallGuard> GUARDS = List.of(

@@ -20,8 +20,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Hashes an object graph so that the result is the same in different class loaders. The hash covers values and the
- * names of classes, but no addresses. {@link TestStaticsCheck} uses it to compare a static field with its copy in a reloaded
- * class.
+ * names of classes, but no addresses. {@link TestStaticsCheck} uses it to compare a static field with its copy in a
+ * reloaded class.
  */
 final class PortableHash {
     private static final int HASH_MULTIPLIER = 1_000_003;

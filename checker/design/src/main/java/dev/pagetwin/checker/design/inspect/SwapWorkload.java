@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Drives one instance of a design (the implementation under test) through many swap-outs, and counts the Java objects
- * that the design holds meanwhile. {@link LeakTrial} and {@link OwnAllocatorFinder} use the counts to learn where the design
- * keeps the memory tags (arm64's MTE) of swapped-out pages. The workload does not check that the tags are right.
+ * that the design holds meanwhile. {@link LeakTrial} and {@link OwnAllocatorFinder} use the counts to learn where the
+ * design keeps the memory tags (arm64's MTE) of swapped-out pages. The workload does not check that the tags are right.
  *
  * <p>The workload has a kernel of its own, on which it runs {@linkplain #round rounds}. A round has two halves:
  *

@@ -14,7 +14,7 @@ import org.objectweb.asm.tree.MethodInsnNode;
 
 /**
  * The static fields that a design's own code may read, found in its bytecode. So the list includes the reads in hooks
- * that have not run yet. {@code TestStatics} checks that no test has set these fields.
+ * that have not run yet. {@code TestStaticsCheck} checks that no test has set these fields.
  *
  * @param reads the places where a field is read
  * @param ownClasses the full names of the classes whose code was searched

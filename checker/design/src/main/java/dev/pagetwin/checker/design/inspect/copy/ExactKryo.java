@@ -122,8 +122,8 @@ final class ExactKryo extends Kryo {
 
     /**
      * Whether the class is a lambda, a logger or one of the JDK's comparators. Kryo cannot copy these field by field.
-     * It hands every class for which this method returns true to {@link StatelessFunctionSerializer}, the serializer that the
-     * constructor has registered for closures.
+     * It hands every class for which this method returns true to {@link StatelessFunctionSerializer}, the serializer
+     * that the constructor has registered for closures.
      */
     @Override
     public boolean isClosure(Class type) {

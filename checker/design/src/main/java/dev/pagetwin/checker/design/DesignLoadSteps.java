@@ -19,8 +19,8 @@ import java.util.stream.Stream;
  * Loads the class of a user's design (the implementation under test) for {@link UserDesign}, checks that the class is
  * a design, and words the errors. A hook is a method of the design that the kernel calls.
  */
-final class DesignClassLoading {
-    private DesignClassLoading() {}
+final class DesignLoadSteps {
+    private DesignLoadSteps() {}
 
     /**
      * Loads and initialises the requested class.

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A static field that a test has set never gives the verdict of its default. */
-class TestStaticsTest {
+class TestStaticsCheckTest {
     private static final String USERS_TEST = """
             import java.util.*;
             import java.util.function.*;

@@ -18,7 +18,7 @@ import org.eclipse.collections.impl.set.mutable.primitive.IntHashSet;
 import org.junit.jupiter.api.Test;
 
 /** Changed and leaked values are named by their keys, in any kind of container. */
-class FieldValuesTest {
+class FieldSnapshotTest {
     private record Key(int mm, int va) {}
 
     private static final class Link {
