@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.spark;
 
-import dev.pagetwin.checker.model.explore.engine.Origins;
+import dev.pagetwin.checker.model.explore.engine.ParentLookup;
 import dev.pagetwin.checker.model.explore.engine.ProgressListener;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
 import dev.pagetwin.checker.model.explore.engine.Slice;
-import dev.pagetwin.checker.model.explore.engine.SliceWork;
-import dev.pagetwin.checker.model.explore.engine.SlicedSearch;
+import dev.pagetwin.checker.model.explore.engine.SliceWorker;
+import dev.pagetwin.checker.model.explore.engine.SearchCoordinator;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,13 +74,13 @@ final class SparkSearch {
 
     SearchResult run(ProgressListener observer) throws IOException {
         // The coordinator, which adds up the results of the slices and decides when the search ends.
-        SlicedSearch search = new SlicedSearch(order.source().model(), observer);
+        SearchCoordinator search = new SearchCoordinator(order.source().model(), observer);
         // Begin with empty slices, and with messages that carry the initial states.
-        SliceWork work = Workers.borrow(order);
+        SliceWorker work = Workers.borrow(order);
         JavaRDD<Slice> before = spark.parallelize(
-                IntStream.range(0, order.slices()).mapToObj(work::empty).toList(), order.slices());
+                IntStream.range(0, order.slices()).mapToObj(work::emptySlice).toList(), order.slices());
         JavaPairRDD<Long, long[]> messages =
-                spark.parallelizePairs(work.initial().stream().map(Tasks::pair).toList(), /* numSlices= */ 1);
+                spark.parallelizePairs(work.initialMessages().stream().map(Tasks::pair).toList(), /* numSlices= */ 1);
         Workers.release(order, work);
         // The slices of the previous level, which stay cached until the next level is built.
         List<JavaRDD<Slice>> cached = List.of();
@@ -123,7 +123,7 @@ final class SparkSearch {
      * Spark from recomputing all levels after a failure. The parent links are saved at every level. The slices are
      * large, and so are saved only now and then.
      */
-    private JavaRDD<Slice> acceptLevel(JavaRDD<Slice> before, JavaPairRDD<Long, long[]> messages, SlicedSearch search) {
+    private JavaRDD<Slice> acceptLevel(JavaRDD<Slice> before, JavaPairRDD<Long, long[]> messages, SearchCoordinator search) {
         JavaRDD<Slice> next = before.zipPartitions(
                         messages.repartitionAndSortWithinPartitions(new BySlice(order.slices())),
                         new Tasks.Accept(order))
@@ -148,7 +148,7 @@ final class SparkSearch {
             checkpointDurationNanos = lastCheckpointNanos - startNanos;
         }
         linksByLevel.add(links);
-        search.take(summaries);
+        search.addLevel(summaries);
         return next;
     }
 
@@ -159,20 +159,20 @@ final class SparkSearch {
     }
 
     /** Fetches the parent link of the state at a position of a level. */
-    private Origins.Origin origin(int level, long position) {
+    private ParentLookup.ParentLink origin(int level, long position) {
         int slices = linksByLevel.get(level).getNumPartitions();
         int partitions = order.partitions();
-        int[] owningSlice = {Slice.holding(position, slices, partitions)};
+        int[] owningSlice = {Slice.ownerOfPosition(position, slices, partitions)};
         // Look the link up on the executor, so that only this link travels to the driver. It travels as an array of two
         // numbers, the link's parent and its ordinal.
         long[] found = linksByLevel
                 .get(level)
                 .map(slice -> {
-                    Origins.Origin origin = Slice.origin(slice, position, slices, partitions);
+                    ParentLookup.ParentLink origin = Slice.findParentLink(slice, position, slices, partitions);
                     return new long[] {origin.parent(), origin.ordinal()};
                 })
                 .collectPartitions(owningSlice)[0]
                 .get(0);
-        return new Origins.Origin(found[0], (int) found[1]);
+        return new ParentLookup.ParentLink(found[0], (int) found[1]);
     }
 }

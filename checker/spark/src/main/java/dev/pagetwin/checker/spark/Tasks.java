@@ -3,7 +3,7 @@ package dev.pagetwin.checker.spark;
 import dev.pagetwin.checker.model.explore.engine.SentKeys;
 import dev.pagetwin.checker.model.explore.engine.ShuffleMessage;
 import dev.pagetwin.checker.model.explore.engine.Slice;
-import dev.pagetwin.checker.model.explore.engine.SliceWork;
+import dev.pagetwin.checker.model.explore.engine.SliceWorker;
 import java.util.Iterator;
 import java.util.List;
 import org.apache.spark.api.java.function.FlatMapFunction2;
@@ -28,7 +28,7 @@ final class Tasks {
 
         @Override
         public Iterator<Tuple2<Long, long[]>> call(Iterator<Slice> slices) {
-            SliceWork work = Workers.borrow(order);
+            SliceWorker work = Workers.borrow(order);
             Slice slice = slices.next();
             // Remembers the states that this slice has already sent, so that they need not be sent again.
             SentKeys sent = Workers.takeSent(order, work, slice.number(), level);
@@ -62,7 +62,7 @@ final class Tasks {
 
         @Override
         public Iterator<Slice> call(Iterator<Slice> slices, Iterator<Tuple2<Long, long[]>> arrived) {
-            SliceWork work = Workers.borrow(order);
+            SliceWorker work = Workers.borrow(order);
             Slice next = work.accept(slices.next(), new Iterator<>() {
                 @Override
                 public boolean hasNext() {

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.spark;
 import dev.pagetwin.checker.model.explore.engine.Model;
 import dev.pagetwin.checker.model.explore.engine.ModelSource;
 import dev.pagetwin.checker.model.explore.engine.SentKeys;
-import dev.pagetwin.checker.model.explore.engine.SliceWork;
+import dev.pagetwin.checker.model.explore.engine.SliceWorker;
 import java.io.Serializable;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A cache, in each executor process, of what the tasks of one search can reuse. Creating the model and a
- * {@link SliceWork} (a <em>worker</em>) costs more than running many tasks, so a task borrows an idle worker and
+ * {@link SliceWorker} (a <em>worker</em>) costs more than running many tasks, so a task borrows an idle worker and
  * releases it afterwards. Each slice (a shard of the state space) also has {@link SentKeys}, its record of the states
  * that it has already sent to other slices. These are borrowed and released in the same way.
  *
@@ -25,7 +25,7 @@ final class Workers {
 
     private final Order order;
     private final Model model;
-    private final Deque<SliceWork> idle = new ArrayDeque<>();
+    private final Deque<SliceWorker> idle = new ArrayDeque<>();
     private final Map<Integer, SentKeys> sentKeysBySlice = new HashMap<>();
 
     /** What a task must know of its search: its id, how to build its model, and how its states are divided. */
@@ -53,27 +53,27 @@ final class Workers {
     }
 
     /** Borrows a worker for exclusive use until {@code release}. */
-    static SliceWork borrow(Order order) {
+    static SliceWorker borrow(Order order) {
         Workers workers = forOrder(order);
-        SliceWork work;
+        SliceWorker work;
         synchronized (workers) {
             work = workers.idle.pollLast();
         }
-        return work == null ? new SliceWork(workers.model, order.partitions(), order.slices()) : work;
+        return work == null ? new SliceWorker(workers.model, order.partitions(), order.slices()) : work;
     }
 
     /**
      * Takes the slice's cache of sent keys for exclusive use by one task attempt. Returns an empty cache if this
      * process has no cache that is valid at this level of the search.
      */
-    static SentKeys takeSent(Order order, SliceWork work, int slice, int level) {
+    static SentKeys takeSent(Order order, SliceWorker work, int slice, int level) {
         Workers workers = forOrder(order);
         SentKeys sentKeys;
         synchronized (workers) {
             sentKeys = workers.sentKeysBySlice.remove(slice);
         }
-        // work.sent() creates an empty cache.
-        return sentKeys != null && sentKeys.fits(level) ? sentKeys : work.sent(slice);
+        // work.newSentKeys() creates an empty cache.
+        return sentKeys != null && sentKeys.isUsableAtLevel(level) ? sentKeys : work.newSentKeys(slice);
     }
 
     static synchronized void release(Order order, SentKeys sentKeys) {
@@ -92,7 +92,7 @@ final class Workers {
         }
     }
 
-    static synchronized void release(Order order, SliceWork work) {
+    static synchronized void release(Order order, SliceWorker work) {
         Workers workers = current;
         if (workers != null && workers.order.equals(order)) {
             synchronized (workers) {

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.PairModel;
 import dev.pagetwin.checker.model.explore.PairModelSource;
-import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.explore.engine.ProgressListener;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
@@ -43,7 +43,7 @@ class CountsOnSparkTest {
         localSpark.close();
     }
 
-    private static PairModelSource recipe(Question question, @Nullable String bugId) {
+    private static PairModelSource recipe(ExplorationSettings question, @Nullable String bugId) {
         Design design = question.design();
         DesignName name;
         if (design == null) {
@@ -63,11 +63,11 @@ class CountsOnSparkTest {
                 bugId);
     }
 
-    private static ExplorationResult answer(Question question, @Nullable String bugId, SearchCluster cluster)
+    private static ExplorationResult answer(ExplorationSettings question, @Nullable String bugId, SearchCluster cluster)
             throws IOException {
         PairModelSource recipe = recipe(question, bugId);
         assertThat(recipe.model().name()).isEqualTo(new PairModel(question).name());
-        return Exploration.of(
+        return Exploration.run(
                 question, Options.defaults(), (model, options) -> cluster.explore(recipe, ProgressListener.NONE));
     }
 
@@ -81,20 +81,20 @@ class CountsOnSparkTest {
         "tiny-shmem-mremap, false"
     })
     void aPresetHasTheSameCountsAsLocally(String preset, boolean withReference) throws IOException {
-        Question question =
-                Question.all(Presets.get(preset), withReference ? Designs.reference() : null, /* symmetry= */ true);
+        ExplorationSettings question =
+                ExplorationSettings.wholePreset(Presets.get(preset), withReference ? Designs.reference() : null, /* symmetry= */ true);
         ExplorationResult spark = answer(question, null, localSpark.cluster());
         assertThat(spark.isExhausted()).isTrue();
         assertThat(spark.outcome())
                 .hasToString(
-                        Exploration.of(question, Options.defaults()).outcome().toString());
+                        Exploration.run(question, Options.defaults()).outcome().toString());
     }
 
     @Test
     void theNumberOfShardsChangesNoCount() throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named("tiny-unmap"));
-        Question question = Question.all(preset, Designs.reference(), /* symmetry= */ true);
-        String local = Exploration.of(question, Options.defaults()).outcome().toString();
+        ExplorationSettings question = ExplorationSettings.wholePreset(preset, Designs.reference(), /* symmetry= */ true);
+        String local = Exploration.run(question, Options.defaults()).outcome().toString();
         localSpark.close();
         for (int shards : new int[] {1, 2, 5}) {
             try (LocalSpark other = new LocalSpark(shards)) {
@@ -108,14 +108,14 @@ class CountsOnSparkTest {
     @Test
     void aDeadlockHasTheSameTraceAsLocally() throws IOException {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("migration-waits-for-swap-fault"));
-        Question question = Question.all(Presets.get(bug.preset()), bug.design(), /* symmetry= */ true)
+        ExplorationSettings question = ExplorationSettings.wholePreset(Presets.get(bug.preset()), bug.design(), /* symmetry= */ true)
                 .onlyMatching(bug::shownBy)
-                .within(bug.shortest() + 4);
+                .withDepthLimit(bug.shortest() + 4);
         ExplorationResult spark = answer(question, bug.id(), localSpark.cluster());
-        assertThat(spark.compare()).isEqualTo(Compare.PROGRESS);
+        assertThat(spark.compareForReplay()).isEqualTo(Compare.PROGRESS);
         assertThat(spark.outcome())
                 .hasToString(
-                        Exploration.of(question, Options.defaults()).outcome().toString());
+                        Exploration.run(question, Options.defaults()).outcome().toString());
     }
 
     static Stream<SeededBug> someBugs() {
@@ -129,12 +129,12 @@ class CountsOnSparkTest {
     @MethodSource("someBugs")
     void aBugHasTheSameTraceAsLocally(SeededBug bug) throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named(bug.preset()));
-        Question question = Question.all(preset, bug.design(), /* symmetry= */ true)
+        ExplorationSettings question = ExplorationSettings.wholePreset(preset, bug.design(), /* symmetry= */ true)
                 .onlyMatching(bug::shownBy)
-                .within(bug.shortest());
-        ExplorationResult local = Exploration.of(question, Options.defaults());
+                .withDepthLimit(bug.shortest());
+        ExplorationResult local = Exploration.run(question, Options.defaults());
         ExplorationResult spark = answer(question, bug.id(), localSpark.cluster());
-        assertThat(spark.failing()).hasSize(bug.shortest()).isEqualTo(local.failing());
+        assertThat(spark.failingSteps()).hasSize(bug.shortest()).isEqualTo(local.failingSteps());
         assertThat(spark.outcome()).hasToString(local.outcome().toString());
     }
 }

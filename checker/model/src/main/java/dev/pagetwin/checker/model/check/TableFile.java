@@ -92,7 +92,7 @@ final class TableFile {
             return null;
         }
         ExplorationResult row =
-                new ExplorationResult(question, saved.outcome(), /* failing= */ null, saved.bytes(), saved.nanos());
+                new ExplorationResult(question, saved.outcome(), /* failingSteps= */ null, saved.bytes(), saved.nanos());
         table.add(row);
         reusedRows++;
         return row;

@@ -109,7 +109,9 @@ final class CheckedStateCache {
         return matches(lastOffset, state) || matches(neighbourOf(lastOffset), state);
     }
 
-    /** Whether the entry at an offset is for this state. Loads the entry's key into {@link #keyHi} and {@link #keyLo}. */
+    /**
+     * Whether the entry at an offset is for this state. Loads the entry's key into {@link #keyHi} and {@link #keyLo}.
+     */
     private boolean matches(int offset, Fingerprint state) {
         keyHi = entries[offset + KEY_HI];
         keyLo = entries[offset + KEY_LO];
@@ -128,10 +130,10 @@ final class CheckedStateCache {
         return keyLo;
     }
 
-    /** Remembers the state that was looked up last. */
-    void add(Fingerprint state, long keyHi, long keyLo) {
-        keyHi = keyHi;
-        keyLo = keyLo;
+    /** Remembers the state that was looked up last, with its key. */
+    void add(Fingerprint state, long newKeyHi, long newKeyLo) {
+        keyHi = newKeyHi;
+        keyLo = newKeyLo;
         evict(entries, lastOffset);
         entries[lastOffset + STATE_HI] = state.hi() ^ keyChecksum();
         entries[lastOffset + STATE_LO] = state.lo();

@@ -75,8 +75,8 @@ final class ContpteExpander extends MachineExpander {
     private Snapshot loadedSnapshot;
 
     ContpteExpander(TieModel model, Design design) {
-        super(model.question, model.actionTable, model.cache.forAnotherWorker());
-        Bounds bounds = question.preset().bounds();
+        super(model.settings, model.actionTable, model.cache.forAnotherWorker());
+        Bounds bounds = settings.preset().bounds();
         this.boot = Machine.boot(bounds);
         this.kernel = design.boot(bounds);
         this.impl = new Implementation(kernel, bounds);
@@ -139,7 +139,7 @@ final class ContpteExpander extends MachineExpander {
         }
         // These are the accesses of another CPU to the blocks that the operation has just written.
         Set<PteRace> races =
-                question.preset().hasRaces() ? impl.raceWindows().inWrittenBlocks() : Set.of();
+                settings.preset().hasRaces() ? impl.raceWindows().inWrittenBlocks() : Set.of();
         emitIfExplained(action, kernel.snapshot(loadedSnapshot), sink);
         for (PteRace race : races) {
             if (setsBit(race) && race.isPossible(loaded.machine())) {
@@ -152,7 +152,7 @@ final class ContpteExpander extends MachineExpander {
     /** Whether the racing access sets a bit in the PTE. A store does; a load does only in a preset with aging. */
     private boolean setsBit(PteRace race) {
         return race.access() == RacingAccess.STORE
-                || (race.access() == RacingAccess.LOAD && question.preset().isOn("age"));
+                || (race.access() == RacingAccess.LOAD && settings.preset().isOn("age"));
     }
 
     /**

@@ -61,7 +61,7 @@ public final class ContpteTieModel extends TieModel {
 
     @Override
     public String name() {
-        return design.name() + " in " + question.preset().name();
+        return design.name() + " in " + settings.preset().name();
     }
 
     @Override

@@ -49,8 +49,7 @@ final class DeclaredSymmetryCheck {
     /** How a message names each of the {@link IdKinds}. */
     private static final List<String> KIND_NAMES = List.of("processes", "frames", "slots");
 
-    /** The settings of the search. */
-    private final ExplorationSettings question;
+    private final ExplorationSettings settings;
 
     private final Bounds bounds;
     private final Design design;
@@ -58,9 +57,9 @@ final class DeclaredSymmetryCheck {
     /** The seed is fixed, so that the test gives the same result each time. */
     private final Random random = new Random(1);
 
-    private DeclaredSymmetryCheck(ExplorationSettings question, Design design) {
-        this.question = question;
-        this.bounds = question.preset().bounds();
+    private DeclaredSymmetryCheck(ExplorationSettings settings, Design design) {
+        this.settings = settings;
+        this.bounds = settings.preset().bounds();
         this.design = design;
     }
 
@@ -69,8 +68,8 @@ final class DeclaredSymmetryCheck {
      *
      * @throws BadInput if a step of a renumbered run gives another result
      */
-    static BitSet testAndFindStoredIds(ExplorationSettings question, Design design, ActionTable actionTable) {
-        DeclaredSymmetryCheck test = new DeclaredSymmetryCheck(question, design);
+    static BitSet testAndFindStoredIds(ExplorationSettings settings, Design design, ActionTable actionTable) {
+        DeclaredSymmetryCheck test = new DeclaredSymmetryCheck(settings, design);
         SymmetryTestSteps steps = new SymmetryTestSteps(test.bounds, actionTable, test.random);
         BitSet stored = new BitSet();
         for (int run = 0; run < RUNS; run++) {
@@ -92,7 +91,7 @@ final class DeclaredSymmetryCheck {
     private List<RecordedStep> runAndRecord(List<Op> prefix, List<Op> ops) {
         Kernel kernel = design.boot(bounds);
         // A Twin takes each step on both the specification and the design, and compares them.
-        Twin twin = new Twin(bounds, kernel, question.compare(), RunObserver.NONE);
+        Twin twin = new Twin(bounds, kernel, settings.compare(), RunObserver.NONE);
         LiveRun run = new LiveRun(twin).skippingInvariantsWhileEqual();
         prefix.forEach(run::take);
         List<RecordedStep> recorded = new ArrayList<>();

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs the exhaustive search for a {@link ExplorationSettings}. */
+/** Runs the exhaustive search that the {@link ExplorationSettings} describe. */
 public final class Exploration {
     private Exploration() {}
 
@@ -31,16 +31,16 @@ public final class Exploration {
     }
 
     /**
-     * Aborts a search that skips the invariants ({@link ExplorationSettings#trustsSpecification}), as soon as the design fails or
-     * makes a choice of its own. The search then starts again, with the invariants.
+     * Aborts a search that skips the invariants ({@link ExplorationSettings#trustsSpecification}), as soon as the
+     * design fails or makes a choice of its own. The search then starts again, with the invariants.
      */
     static final class DesignDiffers extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
 
     /** Explores until all states are visited, a matching failure is found or a limit is reached. */
-    public static ExplorationResult run(ExplorationSettings question, Options options) {
-        return run(question, options, (model, watched) -> new Search(model, watched).run());
+    public static ExplorationResult run(ExplorationSettings settings, Options options) {
+        return run(settings, options, (model, watched) -> new Search(model, watched).run());
     }
 
     /**
@@ -48,11 +48,11 @@ public final class Exploration {
      *
      * @throws E if the back end's cluster fails
      */
-    public static <E extends Exception> ExplorationResult run(ExplorationSettings question, Options options, Searcher<E> searcher)
+    public static <E extends Exception> ExplorationResult run(ExplorationSettings settings, Options options, Searcher<E> searcher)
             throws E {
         long startNanos = System.nanoTime();
         AtomicLong peakBytes = new AtomicLong();
-        PairModel model = new PairModel(question);
+        PairModel model = new PairModel(settings);
         Options watched = options.withObserver(progress -> {
             peakBytes.accumulateAndGet(progress.memory(), Math::max);
             options.observer().at(progress);
@@ -61,13 +61,13 @@ public final class Exploration {
         try {
             outcome = searcher.search(model, watched);
         } catch (DesignDiffers differs) {
-            return run(question.withTrustInSpecification(false), options, searcher);
+            return run(settings.withTrustInSpecification(false), options, searcher);
         } catch (TraceNotRepeated e) {
-            Design design = question.design();
+            Design design = settings.design();
             throw design == null ? e : design.exceptionForUnrepeatedFailure();
         }
         return new ExplorationResult(
-                question, outcome, failingSteps(model, outcome), peakBytes.get(), System.nanoTime() - startNanos);
+                settings, outcome, failingSteps(model, outcome), peakBytes.get(), System.nanoTime() - startNanos);
     }
 
     private static @Nullable List<Op> failingSteps(PairModel model, SearchResult outcome) {

@@ -59,8 +59,8 @@ public record ExplorationResult(
     }
 
     /**
-     * The number of states whose progress needed a search of its own, because the cheap proof ({@link ProgressProof}) did not
-     * apply to them.
+     * The number of states whose progress needed a search of its own, because the cheap proof ({@link ProgressProof})
+     * did not apply to them.
      */
     public long statesWithProgressSearch() {
         return counter(CoverageCounters.PROGRESS_SEARCHED);

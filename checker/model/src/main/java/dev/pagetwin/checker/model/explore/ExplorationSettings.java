@@ -10,7 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The parameters of an exhaustive search: what to explore, how to compare, and when to stop. {@link Exploration} runs
- * it.
+ * the search.
  *
  * @param preset the size of the machine and the enabled operations
  * @param design the implementation to compare with the specification, or null for the specification alone
@@ -20,7 +20,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     depend on that numbering
  * @param depth the maximum number of steps, or {@link #NO_DEPTH_LIMIT}
  * @param maxStates the number of states beyond which no further level is expanded
- * @param wantedFailures selects the failures that end the search; the search ignores other failures, and does not go past them
+ * @param wantedFailures selects the failures that end the search; the search ignores other failures, and does not go
+ *     past them
  * @param trustsSpecification whether to save time by skipping the invariants for as long as the design stays exactly in
  *     the specification's states, where they would only judge the specification. Their preconditions are then not
  *     counted

@@ -13,7 +13,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Checks the invariants for one thread of an exhaustive search, and updates the {@link CoverageCounters} that say what
- * the search has tested. For each state, an expander first calls {@link #invariantsBrokenIn} and then {@link #countState}.
+ * the search has tested. For each state, an expander first calls {@link #invariantsBrokenIn} and then
+ * {@link #countState}.
  */
 final class InvariantCoverage {
     // An oracle evaluates the invariants, and counts how often their preconditions hold.

@@ -30,11 +30,11 @@ final class LoadedState {
     /** Null while the action's operation is taken unchanged. */
     private @Nullable Op variant;
 
-    LoadedState(ExplorationSettings question, ActionTable actionTable) {
-        Bounds bounds = question.preset().bounds();
+    LoadedState(ExplorationSettings settings, ActionTable actionTable) {
+        Bounds bounds = settings.preset().bounds();
         this.actionTable = actionTable;
         this.decoder = new MachineDecoder(bounds);
-        this.depthWords = question.depth() == ExplorationSettings.NO_DEPTH_LIMIT ? 0 : 1;
+        this.depthWords = settings.depth() == ExplorationSettings.NO_DEPTH_LIMIT ? 0 : 1;
         this.machine = Machine.boot(bounds);
     }
 

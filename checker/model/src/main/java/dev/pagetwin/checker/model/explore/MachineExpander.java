@@ -19,7 +19,7 @@ abstract class MachineExpander implements Expander {
     /** The action with which the initial state is emitted. The engine ignores it. */
     static final int ACTION_OF_INITIAL_STATE = 0;
 
-    final ExplorationSettings question;
+    final ExplorationSettings settings;
     final ActionTable actionTable;
     final LoadedState loaded;
     final SuccessorEncoder encoder;
@@ -29,14 +29,14 @@ abstract class MachineExpander implements Expander {
     /** Saves most calls of {@link #checkProgress}, by finding a step that leaves less work to do. */
     final ProgressProof progressProof;
 
-    MachineExpander(ExplorationSettings question, ActionTable actionTable, CheckedStateCache checkedStates) {
-        this.question = question;
+    MachineExpander(ExplorationSettings settings, ActionTable actionTable, CheckedStateCache checkedStates) {
+        this.settings = settings;
         this.actionTable = actionTable;
-        this.coverage = new InvariantCoverage(question.preset());
+        this.coverage = new InvariantCoverage(settings.preset());
         this.checkedStates = checkedStates;
         this.progressProof = new ProgressProof(actionTable);
-        this.loaded = new LoadedState(question, actionTable);
-        this.encoder = new SuccessorEncoder(question, loaded);
+        this.loaded = new LoadedState(settings, actionTable);
+        this.encoder = new SuccessorEncoder(settings, loaded);
     }
 
     @Override
@@ -62,7 +62,7 @@ abstract class MachineExpander implements Expander {
         }
         if (!stall.isProven()) {
             sink.count(CoverageCounters.PROGRESS_UNDECIDED);
-        } else if (question.wantedFailures().test(stall.toDivergence(loaded.depth()))) {
+        } else if (settings.wantedFailures().test(stall.toDivergence(loaded.depth()))) {
             sink.stateStalls(stall.text());
         } else {
             sink.count(CoverageCounters.IGNORED_FAILURES);

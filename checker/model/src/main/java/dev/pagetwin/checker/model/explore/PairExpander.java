@@ -64,26 +64,26 @@ final class PairExpander extends MachineExpander {
      *     reduction cannot renumber them; null if the design does not declare these kinds
      */
     PairExpander(
-            ExplorationSettings question,
+            ExplorationSettings settings,
             ActionTable actionTable,
             Design design,
             @Nullable BitSet storedIds,
             CheckedStateCache checkedStates) {
-        super(question, actionTable, checkedStates);
+        super(settings, actionTable, checkedStates);
 
-        Bounds bounds = question.preset().bounds();
+        Bounds bounds = settings.preset().bounds();
         this.design = design;
         Kernel bootedKernel = design.boot(bounds);
-        Twin start = new Twin(bounds, bootedKernel, question.compare(), RunObserver.NONE);
+        Twin start = new Twin(bounds, bootedKernel, settings.compare(), RunObserver.NONE);
         this.bootMachine = start.machine();
-        this.allowsRefinement = question.compare().permitsDesignChoices();
+        this.allowsRefinement = settings.compare().permitsDesignChoices();
         this.impl = start.implementation();
         this.quick = new QuickChecks(impl);
         this.kernel = new LoadedKernel(bootedKernel);
         this.rejections = new int[actionTable.size()];
 
         PairSearchParts parts =
-                new PairSearchParts(question, actionTable, loaded, kernel, impl, quick, coverage, progressProof);
+                new PairSearchParts(settings, actionTable, loaded, kernel, impl, quick, coverage, progressProof);
         PairSymmetry symmetry = new PairSymmetry(bounds, bootedKernel, impl, storedIds);
         this.judge = new PairStepJudge(parts, design, new PairEmitter(encoder, symmetry, checkedStates));
         this.racedSteps = new RacedStepRunner(parts, judge);
@@ -107,7 +107,7 @@ final class PairExpander extends MachineExpander {
      */
     @Override
     public @Nullable String violation() {
-        if (question.trustsSpecification()) {
+        if (settings.trustsSpecification()) {
             return null;
         }
         String violation = super.violation();
@@ -124,11 +124,11 @@ final class PairExpander extends MachineExpander {
                     List.of(
                             "the design's state differs after it was saved and loaded; check its save and load, or give it these methods"));
         }
-        boolean alwaysChecksProgress = question.compare() == Compare.PROGRESS;
+        boolean alwaysChecksProgress = settings.compare() == Compare.PROGRESS;
         if (alwaysChecksProgress) {
             checkProgress(sink);
         }
-        boolean isAtDepthLimit = loaded.depth() == question.depth();
+        boolean isAtDepthLimit = loaded.depth() == settings.depth();
         if (isAtDepthLimit) {
             sink.count(CoverageCounters.STATES_AT_DEPTH_LIMIT);
             return;

@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Presents a {@link ExplorationSettings}, the parameters of a search, to the search engine as a {@link Model}. A state of the
- * search holds the specification's state. If the question names a design, it also holds the implementation's state.
+ * Presents the {@link ExplorationSettings} of a search to the search engine as a {@link Model}. A state of the
+ * search holds the specification's state. If the settings name a design, it also holds the implementation's state.
  * {@link SpecExpander} or {@link PairExpander} computes the successors.
  */
 public final class PairModel implements Model {
@@ -21,7 +21,7 @@ public final class PairModel implements Model {
     private static final int MAX_CHECKED_STATES =
             (int) Math.min(1 << 26, Long.highestOneBit(Runtime.getRuntime().maxMemory() / 16 / 32));
 
-    private final ExplorationSettings question;
+    private final ExplorationSettings settings;
     private final ActionTable actionTable;
     private final List<String> actions;
     private final List<String> counters;
@@ -37,33 +37,33 @@ public final class PairModel implements Model {
      * @throws IllegalArgumentException if the preset has too many operations
      * @throws BadInput if the design declares a symmetry that it lacks
      */
-    public PairModel(ExplorationSettings question) {
-        this(question, MAX_CHECKED_STATES);
+    public PairModel(ExplorationSettings settings) {
+        this(settings, MAX_CHECKED_STATES);
     }
 
     /** @param capacity the capacity of the cache of compared states, a power of two; does not affect counts */
-    PairModel(ExplorationSettings question, int capacity) {
+    PairModel(ExplorationSettings settings, int capacity) {
         this.checkedStates = new CheckedStateCache(capacity);
-        this.question = question;
-        this.actionTable = new ActionTable(question.preset());
+        this.settings = settings;
+        this.actionTable = new ActionTable(settings.preset());
         this.actions = actionTable.names();
-        Design design = question.design();
-        if (question.symmetry() && design != null && design.declaresSymmetry()) {
-            this.storedIds = DeclaredSymmetryCheck.testAndFindStoredIds(question, design, actionTable);
+        Design design = settings.design();
+        if (settings.symmetry() && design != null && design.declaresSymmetry()) {
+            this.storedIds = DeclaredSymmetryCheck.testAndFindStoredIds(settings, design, actionTable);
         } else {
             this.storedIds = null;
         }
-        this.counters = Stream.concat(CoverageCounters.NAMES.stream(), question.designConditions().stream())
+        this.counters = Stream.concat(CoverageCounters.NAMES.stream(), settings.designConditions().stream())
                 .toList();
     }
 
     @Override
     public String name() {
-        Design design = question.design();
+        Design design = settings.design();
         String sides = design == null ? "specification" : "specification and " + design.name();
-        String depth = question.depth() == ExplorationSettings.NO_DEPTH_LIMIT ? "" : ", " + question.depth() + " steps";
-        return question.preset().name() + " " + question.preset().bounds() + ", " + actionTable.size() + " operations, "
-                + sides + ", symmetry " + (question.symmetry() ? "on" : "off") + depth;
+        String depth = settings.depth() == ExplorationSettings.NO_DEPTH_LIMIT ? "" : ", " + settings.depth() + " steps";
+        return settings.preset().name() + " " + settings.preset().bounds() + ", " + actionTable.size() + " operations, "
+                + sides + ", symmetry " + (settings.symmetry() ? "on" : "off") + depth;
     }
 
     @Override
@@ -78,7 +78,7 @@ public final class PairModel implements Model {
 
     @Override
     public long maxStates() {
-        return question.maxStates();
+        return settings.maxStates();
     }
 
     @Override
@@ -97,12 +97,12 @@ public final class PairModel implements Model {
     }
 
     private MachineExpander newExpander() {
-        Design design = question.design();
+        Design design = settings.design();
         CheckedStateCache cache = checkedStates.forAnotherWorker();
         if (design == null) {
-            return new SpecExpander(question, actionTable, cache);
+            return new SpecExpander(settings, actionTable, cache);
         }
-        return new PairExpander(question, actionTable, design, storedIds, cache);
+        return new PairExpander(settings, actionTable, design, storedIds, cache);
     }
 
     /** The operation that an action stands for. */

@@ -32,11 +32,11 @@ public record PairModelSource(
 
     @Override
     public Model model() {
-        return new PairModel(question());
+        return new PairModel(settings());
     }
 
     /** Resolves the names into search parameters. */
-    public ExplorationSettings question() {
+    public ExplorationSettings settings() {
         Preset named = Presets.get(preset);
         DesignName wanted = design;
         Preset fitting = fits.bug() == null

@@ -12,7 +12,7 @@ import dev.pagetwin.checker.model.twin.QuickChecks;
  * @param impl the checker's view of the kernel, through which steps are run and states are read
  */
 record PairSearchParts(
-        ExplorationSettings question,
+        ExplorationSettings settings,
         ActionTable actionTable,
         LoadedState loaded,
         LoadedKernel kernel,

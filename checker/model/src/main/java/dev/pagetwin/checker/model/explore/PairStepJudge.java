@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 final class PairStepJudge {
-    private final ExplorationSettings question;
+    private final ExplorationSettings settings;
     private final Design design;
     private final boolean allowsRefinement;
     private final ActionTable actionTable;
@@ -53,9 +53,9 @@ final class PairStepJudge {
 
     /** @param search the parts of the search that this judge shares with its expander */
     PairStepJudge(PairSearchParts search, Design design, PairEmitter emitter) {
-        this.question = search.question();
+        this.settings = search.settings();
         this.design = design;
-        this.allowsRefinement = question.compare().permitsDesignChoices();
+        this.allowsRefinement = settings.compare().permitsDesignChoices();
         this.actionTable = search.actionTable();
         this.loaded = search.loaded();
         this.kernel = search.kernel();
@@ -89,7 +89,7 @@ final class PairStepJudge {
      * @param allowed the outcome of the step in the specification
      */
     boolean emitIfQuickChecksPass(int action, Outcome allowed, Sink sink) {
-        if (!question.trustsSpecification() && breaksInvariant(action, allowed, sink)) {
+        if (!settings.trustsSpecification() && breaksInvariant(action, allowed, sink)) {
             return false;
         }
         Machine spec = allowed.machine();
@@ -147,7 +147,7 @@ final class PairStepJudge {
             // This is the strict comparison, with the implementation's checks of its own consistency.
             return quick.isConsistent(after);
         }
-        return question.trustsSpecification() ? quick.isExactlyIn(after) : quick.isExactlyInValidState(after);
+        return settings.trustsSpecification() ? quick.isExactlyIn(after) : quick.isExactlyInValidState(after);
     }
 
     /** A race may have several allowed outcomes. This is called after one has not matched, before the next is tried. */
@@ -182,7 +182,7 @@ final class PairStepJudge {
         if (divergence == null) {
             throw design.exceptionForUnrepeatedFailure();
         }
-        if (question.wantedFailures().test(divergence)) {
+        if (settings.wantedFailures().test(divergence)) {
             sink.violatingTransition(action, divergence.failure().verdict());
         } else {
             sink.count(CoverageCounters.IGNORED_FAILURES);
@@ -217,7 +217,7 @@ final class PairStepJudge {
      * {@link Exploration} start again with the invariants on.
      */
     private void restartSearchIfInvariantsAreSkipped() {
-        if (question.trustsSpecification()) {
+        if (settings.trustsSpecification()) {
             throw new Exploration.DesignDiffers();
         }
     }

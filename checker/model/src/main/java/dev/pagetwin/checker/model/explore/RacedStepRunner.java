@@ -79,8 +79,8 @@ final class RacedStepRunner {
         this.impl = search.impl();
         this.quick = search.quick();
         this.judge = judge;
-        this.presetHasRaces = search.question().preset().hasRaces();
-        this.loadsSetAccessFlag = search.question().preset().isOn("age");
+        this.presetHasRaces = search.settings().preset().hasRaces();
+        this.loadsSetAccessFlag = search.settings().preset().isOn("age");
     }
 
     /** Call this before the first step from each state, while the kernel is still in the loaded state. */

@@ -21,9 +21,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class SpecExpander extends MachineExpander {
     private final LivenessCheck<Machine> liveness;
 
-    SpecExpander(ExplorationSettings question, ActionTable actionTable, CheckedStateCache checkedStates) {
-        super(question, actionTable, checkedStates);
-        this.liveness = LivenessCheck.ofSpecification(question.preset().bounds());
+    SpecExpander(ExplorationSettings settings, ActionTable actionTable, CheckedStateCache checkedStates) {
+        super(settings, actionTable, checkedStates);
+        this.liveness = LivenessCheck.ofSpecification(settings.preset().bounds());
     }
 
     @Override
@@ -35,13 +35,13 @@ final class SpecExpander extends MachineExpander {
     @Override
     public void emitInitialStates(Sink sink) {
         loaded.moveBeforeInitialState();
-        emitSpecification(ACTION_OF_INITIAL_STATE, Machine.boot(question.preset().bounds()), sink);
+        emitSpecification(ACTION_OF_INITIAL_STATE, Machine.boot(settings.preset().bounds()), sink);
     }
 
     @Override
     public void expand(Sink sink) {
         coverage.countState(loaded.machine(), sink);
-        if (loaded.depth() == question.depth()) {
+        if (loaded.depth() == settings.depth()) {
             sink.count(CoverageCounters.STATES_AT_DEPTH_LIMIT);
             return;
         }

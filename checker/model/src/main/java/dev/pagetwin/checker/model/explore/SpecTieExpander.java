@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 abstract class SpecTieExpander<S extends Record> extends MachineExpander {
     SpecTieExpander(TieModel model) {
-        super(model.question, model.actionTable, model.cache.forAnotherWorker());
+        super(model.settings, model.actionTable, model.cache.forAnotherWorker());
     }
 
     /** The abstraction function: the core's view of a machine. */
@@ -28,7 +28,7 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
 
     @Override
     public final void emitInitialStates(Sink sink) {
-        emitSpecification(ACTION_OF_INITIAL_STATE, Machine.boot(question.preset().bounds()), sink);
+        emitSpecification(ACTION_OF_INITIAL_STATE, Machine.boot(settings.preset().bounds()), sink);
     }
 
     @Override

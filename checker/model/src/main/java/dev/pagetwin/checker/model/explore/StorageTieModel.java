@@ -37,7 +37,7 @@ public final class StorageTieModel extends TieModel {
 
     @Override
     public String name() {
-        return "the specification in " + question.preset().name();
+        return "the specification in " + settings.preset().name();
     }
 
     /** How often each step of the core was taken. */

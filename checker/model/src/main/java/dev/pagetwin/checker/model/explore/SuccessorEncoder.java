@@ -28,11 +28,11 @@ final class SuccessorEncoder {
     private final Fingerprint fingerprint = new Fingerprint();
     private final Fingerprint key = new Fingerprint();
 
-    SuccessorEncoder(ExplorationSettings question, LoadedState loaded) {
-        Bounds bounds = question.preset().bounds();
+    SuccessorEncoder(ExplorationSettings settings, LoadedState loaded) {
+        Bounds bounds = settings.preset().bounds();
         this.loaded = loaded;
         this.encoder = new MachineEncoder(bounds, bits);
-        this.canonicalizer = question.symmetry() ? new Canonicalizer(bounds, bits) : null;
+        this.canonicalizer = settings.symmetry() ? new Canonicalizer(bounds, bits) : null;
     }
 
     /** Encodes a successor, after one word for its depth if the search has a depth limit. */

@@ -53,7 +53,7 @@ public final class SwapTieModel extends TieModel {
 
     @Override
     public String name() {
-        return "the specification in " + question.preset().name();
+        return "the specification in " + settings.preset().name();
     }
 
     /** How often each operation took each of its sequences, under names such as {@code zap [zap, freeSwap]}. */

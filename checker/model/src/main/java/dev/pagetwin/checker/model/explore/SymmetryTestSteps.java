@@ -13,9 +13,9 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Draws the short random sequences of operations with which {@link DeclaredSymmetryCheck} tests a design. The specification
- * allows each step. Even a short run should get pages through swap. So each draw prefers a kind of operation that was
- * seldom taken, and never picks a step that changes nothing.
+ * Draws the short random sequences of operations with which {@link DeclaredSymmetryCheck} tests a design. The
+ * specification allows each step. Even a short run should get pages through swap. So each draw prefers a kind of
+ * operation that was seldom taken, and never picks a step that changes nothing.
  */
 final class SymmetryTestSteps {
     private static final int STEPS_PER_RUN = 40;

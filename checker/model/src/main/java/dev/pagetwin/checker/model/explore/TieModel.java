@@ -20,18 +20,18 @@ public abstract class TieModel implements Model {
 
     private static final int CACHED_STATES = 1 << 18;
 
-    final ExplorationSettings question;
+    final ExplorationSettings settings;
     final ActionTable actionTable;
     final CheckedStateCache cache = new CheckedStateCache(CACHED_STATES);
 
     /** @throws IllegalArgumentException if the tie does not cover the preset */
-    TieModel(ExplorationSettings question, Class<? extends Record> core, boolean coversPreset) {
+    TieModel(ExplorationSettings settings, Class<? extends Record> core, boolean coversPreset) {
         if (!coversPreset) {
             throw new IllegalArgumentException(core.getSimpleName() + " does not describe "
-                    + question.preset().name());
+                    + settings.preset().name());
         }
-        this.question = question;
-        this.actionTable = new ActionTable(question.preset());
+        this.settings = settings;
+        this.actionTable = new ActionTable(settings.preset());
     }
 
     @Override

@@ -8,8 +8,8 @@ import java.util.List;
 /**
  * Lists which steps of {@code TaggedSwap}, the small specification (core) of swap, each operation of the full
  * specification may take. The full specification refines the core if each of its transitions, mapped by
- * {@link SwapStates#coreViewOf}, matches a row of its operation. An operation that fails takes no core step. {@link CallRanges}
- * checks in addition that the steps of a call reach the right PTEs.
+ * {@link SwapStates#coreViewOf}, matches a row of its operation. An operation that fails takes no core step.
+ * {@link CallRanges} checks in addition that the steps of a call reach the right PTEs.
  */
 public final class SwapTable {
     /**

@@ -86,8 +86,8 @@ public final class Canonicalizer {
     }
 
     /**
-     * Like {@link #canonicalEncoding}, for a design that stores some kinds of id in its own state, where they cannot be renumbered.
-     * The old ids of those kinds become part of the result, so that states that differ in them stay apart.
+     * Like {@link #canonicalEncoding}, for a design that stores some kinds of id in its own state, where they cannot be
+     * renumbered. The old ids of those kinds become part of the result, so that states that differ in them stay apart.
      *
      * @param storedKinds the {@link IdKinds} that the design stores
      */

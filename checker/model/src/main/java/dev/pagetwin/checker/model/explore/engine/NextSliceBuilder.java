@@ -6,7 +6,8 @@ import java.util.List;
 
 /**
  * Builds the {@link Slice} of the next search level from the previous slice and the messages sent to it. A slice is one
- * worker's share of all states, and consists of several hash partitions. {@link SliceWorker#accept} uses a builder once:
+ * worker's share of all states, and consists of several hash partitions. {@link SliceWorker#accept} uses a builder
+ * once:
  *
  * <ol>
  *   <li>The successor states in the messages are sorted into one {@link PartitionInbox} for each partition.

@@ -3,9 +3,9 @@ package dev.pagetwin.checker.model.explore.engine;
 import java.util.Arrays;
 
 /**
- * The parent links of the states of one partition and level, from which {@link TraceRebuilder} rebuilds a trace. A link is the
- * {@link StatePosition} of the state's parent in the previous level, and the state's <em>ordinal</em>: its index among
- * that parent's successors.
+ * The parent links of the states of one partition and level, from which {@link TraceRebuilder} rebuilds a trace. A link
+ * is the {@link StatePosition} of the state's parent in the previous level, and the state's <em>ordinal</em>: its index
+ * among that parent's successors.
  *
  * <p>The links are stored in the order of their states, each as two varints: the distance from the previous link's
  * parent, and the ordinal. Parents arrive in ascending order, so a link takes about two bytes.

@@ -10,8 +10,8 @@ import java.util.BitSet;
  * are the partition's next frontier.
  *
  * <p>For each state the inbox stores a <em>header</em>: its key, the position of its parent, and its origin (see
- * {@link SuccessorBatch#packOrigin}). The payloads (the encoded states) are stored separately, in the same order. Both are kept
- * in a {@link SegmentedRecords}, an append-only list of records.
+ * {@link SuccessorBatch#packOrigin}). The payloads (the encoded states) are stored separately, in the same order. Both
+ * are kept in a {@link SegmentedRecords}, an append-only list of records.
  */
 final class PartitionInbox {
     /** The size of a frontier chunk in words. Larger chunks need fewer messages, but more memory. */

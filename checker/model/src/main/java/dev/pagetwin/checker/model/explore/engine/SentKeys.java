@@ -17,10 +17,10 @@ import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
  *       level d starts.
  * </ol>
  *
- * <p>So the cache may be reused only if all its keys were sent at lower levels, which {@link #isUsableAtLevel} checks. Keys sent
- * at the same level are unsafe, because the earlier attempt may have lost its output. Keys sent at a higher level are
- * unsafe too; they occur when Spark goes back to recompute a lost level. An empty cache is always safe. A cache belongs
- * to one search, one slice and one attempt at a time.
+ * <p>So the cache may be reused only if all its keys were sent at lower levels, which {@link #isUsableAtLevel} checks.
+ * Keys sent at the same level are unsafe, because the earlier attempt may have lost its output. Keys sent at a higher
+ * level are unsafe too; they occur when Spark goes back to recompute a lost level. An empty cache is always safe. A
+ * cache belongs to one search, one slice and one attempt at a time.
  */
 public final class SentKeys {
     private static final int MIN_SLOT_BITS = 4;

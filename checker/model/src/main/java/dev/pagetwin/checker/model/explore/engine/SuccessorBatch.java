@@ -119,8 +119,7 @@ final class SuccessorBatch {
     /**
      * Takes over the successors that were found, sorted by partition with a counting sort.
      *
-     * @param foundKeys their keys
-     * @param count their number
+     * @param count the number of successors in the three parallel arrays
      * @param histogram the number of successors in each partition
      */
     void fillSortedByPartition(

@@ -5,8 +5,8 @@ import dev.pagetwin.checker.model.explore.engine.keys.RecentKeys;
 import java.util.Arrays;
 
 /**
- * Collects the successors that an {@link ChunkExpander} finds for one chunk of states, and drops most duplicates among
- * them. At the end of the chunk, it sorts them by hash partition into a {@link SuccessorBatch} batch. The arrays are reused
+ * Collects the successors that a {@link ChunkExpander} finds for one chunk of states, and drops most duplicates among
+ * them. At the end of the chunk, it sorts them by hash partition into a {@link SuccessorBatch}. The arrays are reused
  * for the next chunk.
  *
  * <p>A successor's <em>key</em> identifies it, its <em>payload</em> is its full encoding, and its <em>origin</em> says
