@@ -19,7 +19,7 @@ public final class HostTools {
             printf '%%%%\\n' | flex
             printf '%%%%\\na: ;\\n' >a.y; bison a.y
             echo 1 | bc >sum
-            perl -e 'use filesWithoutPch'
+            perl -e 'use strict'
             make --version >version
             """;
 
