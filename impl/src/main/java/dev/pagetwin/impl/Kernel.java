@@ -183,9 +183,9 @@ public final class Kernel extends KernelPaths {
      */
     public boolean canSnapshot() {
         Geometry geometry = core.geometry;
-        return core.designState.canSave()
-                && (long) geometry.frames() * geometry.tagBytes() <= MAX_SNAPSHOT_ELEMENTS
-                && (long) geometry.mms() * geometry.vas() <= MAX_SNAPSHOT_ELEMENTS;
+        long tagBytes = (long) geometry.frames() * geometry.tagBytes();
+        long ptes = (long) geometry.mms() * geometry.vas();
+        return core.designState.canSave() && tagBytes <= MAX_SNAPSHOT_ELEMENTS && ptes <= MAX_SNAPSHOT_ELEMENTS;
     }
 
     /**

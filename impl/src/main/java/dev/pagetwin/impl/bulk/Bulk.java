@@ -34,6 +34,10 @@ import java.util.Set;
  *   <li>If that number is 0, handle one PTE with single steps.
  * </ol>
  *
+ * <p>For example, take a munmap of 100 PTEs, of which the 41st is a migration entry. The fast path zaps the first 40
+ * and returns 40. Offered the 41st, it returns 0, so a single step zaps that entry. The fast path then zaps the last
+ * 59.
+ *
  * <p>{@code BulkTest} checks that both ways reach the same state.
  *
  * <p>Throughout, {@code mm} is the number of an address space, {@code va} a virtual page number, and {@code len} a
@@ -70,7 +74,7 @@ public final class Bulk {
      * Where the search for a free resource resumes: a swap slot during {@link #swapOut}, and a page frame during {@link
      * #swapIn} and {@link #swapoff}. Each of these operations sets it first.
      */
-    private int cursor;
+    private int allocationCursor;
 
     /** @param referencePaths whether all steps are the standard ones, with none replaced by a variant */
     public Bulk(KernelPaths steps, Core k, boolean referencePaths) {
@@ -113,10 +117,10 @@ public final class Bulk {
     /** {@code fork}, then {@code fork.copy-pte} until all PTEs are copied. */
     public long fork(int mm, int child) {
         long result = steps.fork.fork(mm, child);
-        boolean batching = canBatch();
+        boolean useFastPaths = canBatch();
         while (result == ResultCode.OK && k.calls.is(mm, CallKind.FORKING)) {
             @VpnNo int va = k.calls.va(mm);
-            int handled = batching ? mapRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
+            int handled = useFastPaths ? mapRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
             if (handled == 0) {
                 result = steps.fork.copyPte(mm, /* dupFails= */ false);
             } else {
@@ -189,11 +193,11 @@ public final class Bulk {
      */
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
         long result = steps.mprotect.mprotect(mm, va, len, prot, mte);
-        boolean batching = canBatch();
+        boolean useFastPaths = canBatch();
         while (result == ResultCode.OK && k.calls.is(mm, CallKind.PROTECTING)) {
             @VpnNo int at = k.calls.va(mm);
             @VpnNo int last = k.calls.last(mm);
-            int handled = batching ? changeRuns.protect(steps.mprotect, mm, at, last - at + 1) : 0;
+            int handled = useFastPaths ? changeRuns.protect(steps.mprotect, mm, at, last - at + 1) : 0;
             if (handled == 0) {
                 result = mprotectPte(mm);
             } else {
@@ -210,7 +214,9 @@ public final class Bulk {
      */
     private long mprotectPte(int mm) {
         long result = steps.mprotect.changePte(mm);
-        if (ResultCode.isRejected(result) && ResultCode.rejection(result) == Rejection.TAGS_NOT_CLEARED) {
+        boolean mustClearTagsFirst =
+                ResultCode.isRejected(result) && ResultCode.rejection(result) == Rejection.TAGS_NOT_CLEARED;
+        if (mustClearTagsFirst) {
             result = steps.mprotect.clearTags(mm);
             return result == ResultCode.OK ? steps.mprotect.changePte(mm) : result;
         }
@@ -235,8 +241,8 @@ public final class Bulk {
             // The VMA was resized in place. If it has shrunk, its tail remains to be zapped.
             return finishZapping(mm);
         }
-        boolean batching = canBatch();
-        if (batching && isClearingForMove(mm)) {
+        boolean useFastPaths = canBatch();
+        if (useFastPaths && isClearingForMove(mm)) {
             zapDestinationAndTail(mm, va, len, size, to);
             // If both ranges are now empty, the call goes on to move PTEs.
             steps.mremap.startIfClear(mm);
@@ -249,7 +255,7 @@ public final class Bulk {
         while (result == ResultCode.OK && k.calls.is(mm, CallKind.MOVING)) {
             @VpnNo int at = k.calls.next(mm);
             @VpnNo int destination = Ids.vpn(to + at - va);
-            int handled = batching ? changeRuns.move(mm, at, destination, last - at + 1) : 0;
+            int handled = useFastPaths ? changeRuns.move(mm, at, destination, last - at + 1) : 0;
             if (handled == 0) {
                 result = steps.mremap.movePte(mm, /* tableFails= */ false);
             } else {
@@ -284,11 +290,11 @@ public final class Bulk {
         if (va + len > k.geometry.vas() || firstPage + len > k.geometry.frames()) {
             return ResultCode.rejected(Rejection.OUT_OF_RANGE);
         }
-        boolean batching = canBatch();
-        int i = 0;
-        while (i < len) {
-            @VpnNo int at = Ids.vpn(va + i);
-            @PfnNo int page = Ids.pfn(firstPage + i);
+        boolean useFastPaths = canBatch();
+        int populated = 0;
+        while (populated < len) {
+            @VpnNo int at = Ids.vpn(va + populated);
+            @PfnNo int page = Ids.pfn(firstPage + populated);
             long result = steps.fault.fault(mm, at, /* write= */ true, page);
             if (result == ResultCode.OK) {
                 result = steps.store.store(mm, at, value);
@@ -296,11 +302,11 @@ public final class Bulk {
             if (result != ResultCode.OK) {
                 return result;
             }
-            i++;
-            if (batching) {
+            populated++;
+            if (useFastPaths) {
                 // The steps have just shown that this VMA allows the write. So the fast path can populate the following
                 // pages that have the same VMA flags.
-                i += populateFollowing(mm, at, page, len - i, value);
+                populated += populateFollowing(mm, at, page, len - populated, value);
             }
         }
         return ResultCode.OK;
@@ -338,12 +344,12 @@ public final class Bulk {
             return ResultCode.rejected(Rejection.OUT_OF_RANGE);
         }
         int granules = k.geometry.granules();
-        boolean batching = canBatch();
+        boolean useFastPaths = canBatch();
         for (int i = 0; i < len; i++) {
             @VpnNo int at = Ids.vpn(va + i);
             // The first granule always takes a real step. Without batching, so do the others.
             long result = steps.stg.stg(mm, at, /* granule= */ 0, pattern.tag(i, 0));
-            if (!batching) {
+            if (!useFastPaths) {
                 for (int granule = 1; granule < granules && result == ResultCode.OK; granule++) {
                     result = steps.stg.stg(mm, at, granule, pattern.tag(i, granule));
                 }
@@ -351,7 +357,7 @@ public final class Bulk {
             if (result != ResultCode.OK) {
                 return result;
             }
-            if (batching) {
+            if (useFastPaths) {
                 // The first store has checked the access and dirtied the PTE. Write all tags of the page at once.
                 for (int granule = 0; granule < granules; granule++) {
                     // Two 4-bit tags go into each byte.
@@ -384,7 +390,7 @@ public final class Bulk {
         if (va + len > k.geometry.vas()) {
             return ResultCode.rejected(Rejection.OUT_OF_RANGE);
         }
-        cursor = firstSlot;
+        allocationCursor = firstSlot;
         int last = va + len - 1;
         @VpnNo int at = k.mms.firstWithPage(mm, va, last);
         while (at != Ids.NO_VPN) {
@@ -411,7 +417,7 @@ public final class Bulk {
             return 0;
         }
         int handled = swapOutRuns.swapOutRun(mm, va, max, slot);
-        cursor += handled;
+        allocationCursor += handled;
         return handled;
     }
 
@@ -461,18 +467,18 @@ public final class Bulk {
 
     /** Advances the cursor to a free slot and returns it, or {@link Ids#NO_SLOT} if none is left. */
     private @SlotNo int nextFreeSlot() {
-        while (cursor < k.geometry.slots() && !k.swap.isFree(Ids.slot(cursor))) {
-            cursor++;
+        while (allocationCursor < k.geometry.slots() && !k.swap.isFree(Ids.slot(allocationCursor))) {
+            allocationCursor++;
         }
-        return cursor < k.geometry.slots() ? Ids.slot(cursor) : Ids.NO_SLOT;
+        return allocationCursor < k.geometry.slots() ? Ids.slot(allocationCursor) : Ids.NO_SLOT;
     }
 
     /** Advances the cursor to a free frame and returns it, or {@link Ids#NO_PFN} if none is left. */
     private @PfnNo int nextFreeFrame() {
-        while (cursor < k.geometry.frames() && !k.frames.isFree(Ids.pfn(cursor))) {
-            cursor++;
+        while (allocationCursor < k.geometry.frames() && !k.frames.isFree(Ids.pfn(allocationCursor))) {
+            allocationCursor++;
         }
-        return cursor < k.geometry.frames() ? Ids.pfn(cursor) : Ids.NO_PFN;
+        return allocationCursor < k.geometry.frames() ? Ids.pfn(allocationCursor) : Ids.NO_PFN;
     }
 
     /**
@@ -489,7 +495,7 @@ public final class Bulk {
         if (va + len > k.geometry.vas()) {
             return ResultCode.rejected(Rejection.OUT_OF_RANGE);
         }
-        cursor = firstPage;
+        allocationCursor = firstPage;
         int last = va + len - 1;
         @VpnNo int at = k.mms.firstSwapped(mm, va, last);
         while (at != Ids.NO_VPN) {
@@ -546,7 +552,7 @@ public final class Bulk {
         int handled = swapInRuns.swapInRun(mm, va, max, frame, fault);
         if (handled != 0) {
             // The run has left no free frame below lastFrame(), so the next search can start there.
-            cursor = swapInRuns.lastFrame();
+            allocationCursor = swapInRuns.lastFrame();
         }
         return handled;
     }
@@ -577,7 +583,7 @@ public final class Bulk {
         if (result != ResultCode.OK) {
             return result;
         }
-        cursor = firstPage;
+        allocationCursor = firstPage;
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
             unuseMm(mm, device);
         }
@@ -589,10 +595,10 @@ public final class Bulk {
                 steps.shmem.unuse(offset);
             }
         }
-        int first = k.geometry.firstSlot(device);
+        int firstSlotOfDevice = k.geometry.firstSlot(device);
         // Stop as soon as no slot of the device is in use.
         for (int i = 0; i < k.geometry.slotsPerDevice() && k.swap.inUse(device); i++) {
-            freeSwapIfUnused(Ids.slot(first + i));
+            freeSwapIfUnused(Ids.slot(firstSlotOfDevice + i));
         }
         return steps.swapoff.finish(device);
     }
@@ -605,7 +611,8 @@ public final class Bulk {
             @SlotNo int slot = k.swap.slot(k.mms.pte(mm, at));
             boolean isOnDevice = k.geometry.swapDeviceOf(slot) == device;
             // An entry of another device is skipped.
-            int handled = isOnDevice ? trySwapInRun(mm, at, last - at + 1, /* fault= */ false) : 1;
+            int ptesLeft = last - at + 1;
+            int handled = isOnDevice ? trySwapInRun(mm, at, ptesLeft, /* fault= */ false) : 1;
             if (handled == 0) {
                 unusePte(mm, at, slot);
                 handled = 1;

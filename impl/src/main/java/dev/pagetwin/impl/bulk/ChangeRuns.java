@@ -18,6 +18,13 @@ import java.util.Set;
  * raw PTE array, and returns its length; {@link PteRuns} describes the scheme. The <em>design</em>, the arch code under
  * test, may guarantee that its hooks would do nothing. A fast path then uses a <em>fast loop</em>, which calls no arch
  * hook. Otherwise it goes one PTE at a time.
+ *
+ * <p>For example, an mprotect to read-only meets 100 PTEs that differ only in their PFN. {@link #protect} computes the
+ * new attributes once, and a fast loop combines them with each PFN.
+ *
+ * <p>{@code ptes} has the PTEs of all address spaces, and {@code frameWords} has each frame's {@code struct page} as
+ * one long. Both are inherited. {@code limitToBlock} ends a run where its group of PTE counters ends, and
+ * {@code countBatched} updates a statistic and returns its second argument.
  */
 final class ChangeRuns extends PteRuns {
     /** Whether the hook for moving a PTE does nothing. */
@@ -39,25 +46,27 @@ final class ChangeRuns extends PteRuns {
         boolean makesWritable = !VmaFlags.shared(vma) && VmaFlags.prot(vma) == Prot.RW;
         // The attributes (a PTE without its PFN) that were last seen, and the attributes to which mprotect changes
         // them.
-        long from = PteCodec.NONE;
-        long to = PteCodec.NONE;
+        long oldAttributes = PteCodec.NONE;
+        long newAttributes = PteCodec.NONE;
         int i = 0;
         while (i < count && isSimplePresent(ptes[at + i])) {
-            if (PteCodec.withoutPfn(ptes[at + i]) != from) {
-                from = PteCodec.withoutPfn(ptes[at + i]);
-                to = path.changed(from, vma, /* writable= */ true);
+            if (PteCodec.withoutPfn(ptes[at + i]) != oldAttributes) {
+                oldAttributes = PteCodec.withoutPfn(ptes[at + i]);
+                newAttributes = path.changed(oldAttributes, vma, /* writable= */ true);
             }
-            boolean exposesTags = PteCodec.exposesTags(to);
+            boolean exposesTags = PteCodec.exposesTags(newAttributes);
             if (canUseFastLoop && !exposesTags && !makesWritable && frames.noneLarge()) {
                 // The new PTE does not depend on the page, so the pages need not be read.
-                i += countBatched(FastLoop.PROTECT, rewriteAttributes(ptes, at + i, count - i, from, to));
+                int rewritten = rewriteAttributes(ptes, at + i, count - i, oldAttributes, newAttributes);
+                i += countBatched(FastLoop.PROTECT, rewritten);
             } else if (canUseFastLoop) {
                 long requiredBits = FrameWord.requiredBits(exposesTags, makesWritable);
-                int rewritten = rewriteAttributes(ptes, at + i, count - i, from, to, frameWords, requiredBits);
+                int rewritten = rewriteAttributes(
+                        ptes, at + i, count - i, oldAttributes, newAttributes, frameWords, requiredBits);
                 i += countBatched(FastLoop.PROTECT_BY_PAGE, rewritten);
             }
             // If the attributes are still the same, no fast loop could handle this PTE.
-            if (i < count && PteCodec.withoutPfn(ptes[at + i]) == from) {
+            if (i < count && PteCodec.withoutPfn(ptes[at + i]) == oldAttributes) {
                 if (!protectOne(mm, Ids.vpn(va + i), at + i, path.changed(ptes[at + i], vma))) {
                     break;
                 }
@@ -68,15 +77,15 @@ final class ChangeRuns extends PteRuns {
     }
 
     /**
-     * The fast loop that reads only PTEs: changes the attributes of consecutive PTEs from {@code from} to {@code to},
-     * and stops at a PTE with other attributes. Returns the number of PTEs changed.
+     * The fast loop that reads only PTEs: changes the attributes of consecutive PTEs, and stops at a PTE that
+     * does not have {@code oldAttributes}. Returns the number of PTEs changed.
      */
-    private static int rewriteAttributes(long[] ptes, int at, int count, long from, long to) {
+    private static int rewriteAttributes(long[] ptes, int at, int count, long oldAttributes, long newAttributes) {
         for (int i = at; i < at + count; i++) {
-            if (PteCodec.withoutPfn(ptes[i]) != from) {
+            if (PteCodec.withoutPfn(ptes[i]) != oldAttributes) {
                 return i - at;
             }
-            ptes[i] = PteCodec.withPfnOf(to, ptes[i]);
+            ptes[i] = PteCodec.withPfnOf(newAttributes, ptes[i]);
         }
         return count;
     }
@@ -87,14 +96,20 @@ final class ChangeRuns extends PteRuns {
      * number of PTEs that it has rewritten.
      */
     private static int rewriteAttributes(
-            long[] ptes, int at, int count, long from, long to, long[] frameWords, long requiredBits) {
+            long[] ptes,
+            int at,
+            int count,
+            long oldAttributes,
+            long newAttributes,
+            long[] frameWords,
+            long requiredBits) {
         for (int i = at; i < at + count; i++) {
             long pte = ptes[i];
-            if (PteCodec.withoutPfn(pte) != from
+            if (PteCodec.withoutPfn(pte) != oldAttributes
                     || !FrameWord.hasRequiredBits(frameWords[PteCodec.pfn(pte)], requiredBits)) {
                 return i - at;
             }
-            ptes[i] = PteCodec.withPfnOf(to, pte);
+            ptes[i] = PteCodec.withPfnOf(newAttributes, pte);
         }
         return count;
     }
@@ -137,7 +152,8 @@ final class ChangeRuns extends PteRuns {
             return 0;
         }
         int i = 0;
-        if (!anyPins && moveHookIsNoOp && (swapped || frames.noneLarge())) {
+        boolean canUseFastLoop = !anyPins && moveHookIsNoOp && (swapped || frames.noneLarge());
+        if (canUseFastLoop) {
             // The fast loop: one array copy, as far as the source PTEs are alike and the destination is empty.
             int alike = swapped
                     ? swapRunLength(ptes, from, count, firstPte)

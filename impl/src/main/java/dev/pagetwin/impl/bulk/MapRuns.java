@@ -14,6 +14,11 @@ import java.util.Set;
  * The fast paths of {@link Bulk} for fork and for anonymous write faults. Each handles a <em>run</em> of similar PTEs
  * directly in the raw PTE array, and returns its length; {@link PteRuns} describes the scheme. A <em>fast loop</em>
  * calls no arch hook. Where it stops, one PTE is handled with the hooks, and then the fast loop goes on.
+ *
+ * <p>{@code ptes} has the PTEs of all address spaces, and {@code frameWords} has each frame's {@code struct page} as
+ * one long. Both are inherited. {@code at}, {@code from} (the parent) and {@code to} (the child) are indices into
+ * {@code ptes}. {@code limitToBlock} ends a run where its group of PTE counters ends, and {@code countBatched} updates
+ * a statistic and returns its second argument.
  */
 final class MapRuns extends PteRuns {
     /** Whether the hook for copying a PTE does nothing. */
@@ -43,8 +48,8 @@ final class MapRuns extends PteRuns {
         int i = 0;
         while (i < count) {
             if (canUseFastLoop && isSimplePresent(ptes[from + i])) {
-                i += countBatched(
-                        FastLoop.FORK, shareRun(ptes, from + i, to + i, count - i, frameWords, setPteHasEffect));
+                int sharedPages = shareRun(ptes, from + i, to + i, count - i, frameWords, setPteHasEffect);
+                i += countBatched(FastLoop.FORK, sharedPages);
             }
             if (i == count || !forkOne(mm, child, Ids.vpn(va + i), from + i, to + i)) {
                 break;
@@ -72,12 +77,12 @@ final class MapRuns extends PteRuns {
                 return i;
             }
             int pfn = PteCodec.pfn(pte);
-            long page = frameWords[pfn];
-            if (!FrameWord.canShare(page, shareMask)) {
+            long structPage = frameWords[pfn];
+            if (!FrameWord.canShare(structPage, shareMask)) {
                 return i;
             }
             // The page gets one more reference and one more mapping, and is no longer exclusive.
-            frameWords[pfn] = FrameWord.shared(page);
+            frameWords[pfn] = FrameWord.shared(structPage);
             long shared = PteCodec.wrprotect(pte);
             ptes[from + i] = shared;
             ptes[to + i] = PteCodec.mkYoung(shared);

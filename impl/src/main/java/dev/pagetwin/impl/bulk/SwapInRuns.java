@@ -31,6 +31,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * skipped only if the design guarantees that it has no effect. <em>Saved tags</em> are the copy of a swapped-out page's
  * memory tags.
  *
+ * <p>For example, take ten swap entries of which only the fourth has saved tags. The first level swaps in three pages
+ * and stops. The second level swaps in the fourth page, and the first level goes on with the last six.
+ *
  * <p>For speed, the code writes two inherited arrays directly. {@code ptes} has the PTEs of all address spaces, and
  * {@code at} is an index into it. {@code frameWords} has each frame's {@code struct page} as one long, which is {@code
  * FrameWord.UNUSED} for a free frame without stale flags.
@@ -45,11 +48,11 @@ final class SwapInRuns extends PteRuns {
     /** Whether the design guarantees that a swap-in needs only the hooks that restore and initialise tags. */
     private final boolean canSkipOtherHooks;
 
-    SwapInRuns(Core k, Set<Guarantee> design) {
-        super(k, design);
-        untaggedSlotFinder =
-                design.contains(Guarantee.KNOWS_UNTAGGED_SLOTS) && k.arch instanceof UntaggedSlots store ? store : null;
-        canSkipOtherHooks = design.contains(Guarantee.READ_ONLY_RESTORES);
+    SwapInRuns(Core k, Set<Guarantee> guarantees) {
+        super(k, guarantees);
+        boolean knowsUntaggedSlots = guarantees.contains(Guarantee.KNOWS_UNTAGGED_SLOTS);
+        untaggedSlotFinder = knowsUntaggedSlots && k.arch instanceof UntaggedSlots store ? store : null;
+        canSkipOtherHooks = guarantees.contains(Guarantee.READ_ONLY_RESTORES);
     }
 
     // ---- a run of pages
@@ -77,33 +80,33 @@ final class SwapInRuns extends PteRuns {
         boolean needsTagInit = setPteInitsTags && PteCodec.exposesTags(template);
         // A freed slot goes to the swap slot cache, if the kernel has one. Any swapoff turns that cache off.
         boolean toSlotCache = k.tuning.slotCache() && !swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF);
-        int i = 0;
+        int done = 0;
         // Go on while the next PTE is a swap entry of the same device, and a frame is available.
-        while (i < count && PteCodec.isSwapLike(ptes[at + i], firstEntry) && advanceToFreeFrame()) {
-            int swappedIn = needsTagInit ? 0 : swapInUntagged(at + i, count - i, firstEntry, template, toSlotCache);
+        while (done < count && PteCodec.isSwapLike(ptes[at + done], firstEntry) && advanceToFreeFrame()) {
+            int swappedIn = needsTagInit ? 0 : tryFastLoop(at + done, count - done, firstEntry, template, toSlotCache);
             if (swappedIn > 0) {
                 // Leave the cursor at the last frame that was used.
                 frame = Ids.pfn(frame + swappedIn - 1);
                 // countBatched() updates a statistic, and returns its second argument.
-                i += countBatched(FastLoop.SWAP_IN, swappedIn);
+                done += countBatched(FastLoop.SWAP_IN, swappedIn);
             } else {
                 long pte = PteCodec.withPfn(template, frame);
-                if (!swapInOne(mm, Ids.vpn(va + i), at + i, pte, needsTagInit, toSlotCache)) {
+                if (!swapInOne(mm, Ids.vpn(va + done), at + done, pte, needsTagInit, toSlotCache)) {
                     break;
                 }
-                i++;
+                done++;
             }
         }
         // The loop has written the raw arrays. Bring the counters and the range of mapped PFNs up to date.
-        swap.countFreed(PteCodec.swapType(firstEntry), i, toSlotCache);
+        swap.countFreed(PteCodec.swapType(firstEntry), done, toSlotCache);
         int framesExamined = Math.min(frame + 1, frameWords.length) - firstFrame;
         tables.widenPfnBounds(mm, firstFrame, framesExamined);
-        tables.changedAll(at, firstEntry, template, i);
-        return i;
+        tables.changedAll(at, firstEntry, template, done);
+        return done;
     }
 
     /** Runs the fast loop from the cursor {@link #frame}, if the design allows it. Returns the number of pages. */
-    private int swapInUntagged(int at, int count, long firstEntry, long template, boolean toSlotCache) {
+    private int tryFastLoop(int at, int count, long firstEntry, long template, boolean toSlotCache) {
         int max = Math.min(count, frameWords.length - frame);
         if (untaggedSlotFinder == null) {
             return 0;
@@ -129,7 +132,7 @@ final class SwapInRuns extends PteRuns {
             long[] frameWords,
             int frame,
             SwapMap swap,
-            UntaggedSlots design,
+            UntaggedSlots untaggedSlotFinder,
             boolean toSlotCache) {
         // The slots from untaggedStart up to untaggedEnd, exclusive, are known to have no saved tags.
         int untaggedStart = 0;
@@ -148,7 +151,7 @@ final class SwapInRuns extends PteRuns {
             // tags.
             if (slot < untaggedStart || slot >= untaggedEnd) {
                 untaggedStart = slot;
-                untaggedEnd = slot + design.untaggedSlots(slot);
+                untaggedEnd = slot + untaggedSlotFinder.untaggedSlots(slot);
             }
             if (untaggedEnd == slot) {
                 // This slot may have saved tags, so it needs the hooks.

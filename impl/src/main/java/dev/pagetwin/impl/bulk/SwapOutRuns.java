@@ -21,6 +21,10 @@ import java.util.Set;
  * <p>A run allocates from one swap device and frees no slot. So three things cannot change during a run, and are read
  * only once: the preconditions of reclaim, the states of the devices, and whether a device of higher priority has free
  * space.
+ *
+ * <p>{@code ptes} has the PTEs of all address spaces, and {@code at} is an index into it. {@code frameWords} has each
+ * frame's {@code struct page} as one long. Both are inherited. {@code limitToBlock} ends a run where its group of PTE
+ * counters ends, and {@code countBatched} updates a statistic and returns its second argument.
  */
 final class SwapOutRuns extends PteRuns {
     private final ZapRuns zap;
@@ -50,13 +54,12 @@ final class SwapOutRuns extends PteRuns {
      */
     int swapOutRun(int mm, @VpnNo int va, int max, @SlotNo int slot) {
         byte vma = k.mms.vma(mm, va);
-        boolean canBatch = unmapHooksAreNoOps
-                && skipsUntagged
-                && freeClearsFlags
+        boolean canSkipHooks = unmapHooksAreNoOps && skipsUntagged && freeClearsFlags;
+        boolean canBatch = canSkipHooks
                 && frames.wordsHoldAllState()
                 && !VmaFlags.locked(vma)
                 && permitsReclaim(mm)
-                && canAllocate(slot);
+                && canAllocateSlot(slot);
         if (!canBatch) {
             return 0;
         }
@@ -95,15 +98,16 @@ final class SwapOutRuns extends PteRuns {
                 return i;
             }
             int pfn = PteCodec.pfn(pte);
-            long page = frameWords[pfn];
+            long structPage = frameWords[pfn];
             // "Private" means that this PTE holds the only reference to an ordinary anonymous page.
-            if (!FrameWord.isPrivate(page) || FrameWord.isTagged(page) || !swap.isFree(Ids.slot(slot + i))) {
+            boolean isPrivateAndUntagged = FrameWord.isPrivate(structPage) && !FrameWord.isTagged(structPage);
+            if (!isPrivateAndUntagged || !swap.isFree(Ids.slot(slot + i))) {
                 return i;
             }
-            swap.allocateUncounted(Ids.slot(slot + i), FrameWord.data(page));
+            swap.allocateUncounted(Ids.slot(slot + i), FrameWord.data(structPage));
             frameWords[pfn] = FrameWord.UNUSED;
             // The swap entry for the slot that lies i slots after the first.
-            ptes[at + i] = PteCodec.swapAfter(entry, i, FrameWord.isExclusive(page));
+            ptes[at + i] = PteCodec.swapAfter(entry, i, FrameWord.isExclusive(structPage));
         }
         return count;
     }
@@ -153,7 +157,7 @@ final class SwapOutRuns extends PteRuns {
         boolean eligible = isSimplePresent(pte)
                 && frames.isPrivate(pfn)
                 && !VmaFlags.locked(k.mms.vma(mm, va))
-                && canAllocate(slot);
+                && canAllocateSlot(slot);
         if (!eligible) {
             return false;
         }
@@ -167,13 +171,13 @@ final class SwapOutRuns extends PteRuns {
         return true;
     }
 
-    private boolean canAllocate(@SlotNo int slot) {
+    private boolean canAllocateSlot(@SlotNo int slot) {
         return k.guards.canAllocSlots(slot, /* order= */ 0) == null;
     }
 
     private void replacePte(int at, long oldPte, long newPte) {
         ptes[at] = newPte;
-        tables.changedAll(at, oldPte, newPte, 1);
+        tables.changedAll(at, oldPte, newPte, /* count= */ 1);
     }
 
     /** Swap-out that also calls the unmap and swap cache removal hooks. */

@@ -20,6 +20,10 @@ import java.util.Objects;
  * <p>There are no VMA objects. Each virtual page has the flags of its VMA, and its offset in the shmem file if the VMA
  * is shared. These arrays, like the arrays of PTEs and pins, are indexed by {@code mm * pagesPerMm + va}.
  *
+ * <p>For example, with 8 pages in each address space, page 3 of address space 1 has the index 11. {@code vmas[11]}
+ * holds its VMA flags, {@code ptes[11]} its PTE, and element 11 of {@code pins} the page that was pinned through this
+ * address. A VMA of four pages is just four equal bytes in {@code vmas}.
+ *
  * <p>There is no PMD level either. A PMD mapping (a huge page) is stored as one PTE value for each of its pages, and a
  * bit in {@link #pmdBitmap} marks the range as PMD-mapped.
  *
@@ -120,7 +124,7 @@ public final class AddressSpaces {
         pins.clear(mm * pagesPerMm, pagesPerMm);
         pinFlags.clear(mm * pagesPerMm, pagesPerMm);
         if (pmdCount != 0) {
-            pmdCount -= countBits(mm * bitmapBytesPerMm, (mm + 1) * bitmapBytesPerMm);
+            pmdCount -= countPmdsInBitmap(mm * bitmapBytesPerMm, (mm + 1) * bitmapBytesPerMm);
         }
         Arrays.fill(pmdBitmap, mm * bitmapBytesPerMm, (mm + 1) * bitmapBytesPerMm, (byte) 0);
     }
@@ -153,10 +157,10 @@ public final class AddressSpaces {
 
     /** The number of consecutive pages from {@code va} with equal VMA flags, capped at {@code max}. */
     public int vmaRunLength(int mm, @VpnNo int va, int max) {
-        int at = mm * pagesPerMm + va;
+        int index = mm * pagesPerMm + va;
         // Compare the flags of each page with the flags of the next page. The first page that differs from its
         // successor is the last page of the run. mismatch() returns -1 if no page differs.
-        int lastOfRun = Arrays.mismatch(vmas, at, at + max - 1, vmas, at + 1, at + max);
+        int lastOfRun = Arrays.mismatch(vmas, index, index + max - 1, vmas, index + 1, index + max);
         return lastOfRun < 0 ? max : lastOfRun + 1;
     }
 
@@ -166,53 +170,53 @@ public final class AddressSpaces {
      * @throws IndexOutOfBoundsException if the range reaches outside the address space
      */
     public int countCopiedByFork(int mm, @VpnNo int va, int max) {
-        int n = 0;
-        while (n < max && VmaFlags.copied(vma(mm, Ids.vpn(va + n)))) {
-            n += vmaRunLength(mm, Ids.vpn(va + n), max - n);
+        int copiedPages = 0;
+        while (copiedPages < max && VmaFlags.copied(vma(mm, Ids.vpn(va + copiedPages)))) {
+            copiedPages += vmaRunLength(mm, Ids.vpn(va + copiedPages), max - copiedPages);
         }
-        return n;
+        return copiedPages;
     }
 
     /** Like {@link #setVma}, for {@code count} pages. All these pages must have the same VMA flags before the call. */
     public void setVmas(int mm, @VpnNo int va, int count, byte flags) {
-        int at = mm * pagesPerMm + va;
-        if (VmaFlags.mte(vmas[at]) != VmaFlags.mte(flags)) {
+        int index = mm * pagesPerMm + va;
+        if (VmaFlags.mte(vmas[index]) != VmaFlags.mte(flags)) {
             mtePages[mm] += VmaFlags.mte(flags) ? count : -count;
         }
-        Arrays.fill(vmas, at, at + count, flags);
+        Arrays.fill(vmas, index, index + count, flags);
         if (hasFile() && !VmaFlags.shared(flags)) {
-            offsets.clear(at, count);
+            offsets.clear(index, count);
         }
     }
 
     /** Sets a page's VMA flags. Clears its file offset unless the VMA is shared. */
     public void setVma(int mm, @VpnNo int va, byte flags) {
-        int at = mm * pagesPerMm + va;
-        if (VmaFlags.mte(vmas[at]) != VmaFlags.mte(flags)) {
+        int index = mm * pagesPerMm + va;
+        if (VmaFlags.mte(vmas[index]) != VmaFlags.mte(flags)) {
             mtePages[mm] += VmaFlags.mte(flags) ? 1 : -1;
         }
-        vmas[at] = flags;
+        vmas[index] = flags;
         if (hasFile() && !VmaFlags.shared(flags)) {
-            offsets.set(at, NO_OFFSET);
+            offsets.set(index, NO_OFFSET);
         }
     }
 
     /** Removes the VMAs from a range of pages. */
     public void removeVmas(int mm, int first, int count) {
-        int at = mm * pagesPerMm + first;
+        int index = mm * pagesPerMm + first;
         int done = 0;
         while (done < count) {
             int runLength = vmaRunLength(mm, Ids.vpn(first + done), count - done);
-            if (VmaFlags.mte(vmas[at + done])) {
+            if (VmaFlags.mte(vmas[index + done])) {
                 mtePages[mm] -= runLength;
             }
             done += runLength;
         }
         if (count > 0) {
-            Arrays.fill(vmas, at, at + count, VmaFlags.NONE);
+            Arrays.fill(vmas, index, index + count, VmaFlags.NONE);
         }
         if (hasFile() && count > 0) {
-            offsets.clear(at, count);
+            offsets.clear(index, count);
         }
     }
 
@@ -240,9 +244,9 @@ public final class AddressSpaces {
             if (VmaFlags.dontCopy(flags)) {
                 removeVmas(child, va, runLength);
             } else if (VmaFlags.locked(flags)) {
-                int at = child * pagesPerMm + va;
+                int index = child * pagesPerMm + va;
                 byte unlocked = VmaFlags.locked(flags, /* value= */ false);
-                Arrays.fill(vmas, at, at + runLength, unlocked);
+                Arrays.fill(vmas, index, index + runLength, unlocked);
             }
             va += runLength;
         }
@@ -319,7 +323,7 @@ public final class AddressSpaces {
             // This CPU updates the young and dirty flags in hardware.
             tables.hardwareYoung(mm, va);
         } else {
-            takeFlagFault(mm, va, /* write= */ false);
+            faultToSetYoungOrDirty(mm, va, /* write= */ false);
         }
     }
 
@@ -330,7 +334,7 @@ public final class AddressSpaces {
         } else if (tables.cpu().managesDirty()) {
             tables.hardwareDirty(mm, va);
         } else {
-            takeFlagFault(mm, va, /* write= */ true);
+            faultToSetYoungOrDirty(mm, va, /* write= */ true);
         }
     }
 
@@ -338,7 +342,7 @@ public final class AddressSpaces {
      * Simulates an access by a CPU that cannot set the young and dirty bits itself. The CPU faults, and the kernel sets
      * the bits. If the CPU would fault again, the page table code has a bug, which is thrown as a {@link RepError}.
      */
-    private void takeFlagFault(int mm, @VpnNo int va, boolean write) {
+    private void faultToSetYoungOrDirty(int mm, @VpnNo int va, boolean write) {
         if (!resolveFlagFault(mm, va, write)) {
             throw new RepError(
                     "va " + va + ": a CPU that cannot set the flags faults again after ptep_set_access_flags");
@@ -385,13 +389,13 @@ public final class AddressSpaces {
 
     /** Marks the PMD-sized range around the page as PMD-mapped or PTE-mapped. */
     public void setPmdMapped(int mm, int va, boolean value) {
-        int at = bitmapIndex(mm, va >> pmdOrder);
+        int index = bitmapIndex(mm, va >> pmdOrder);
         int bit = bitmapMask(va >> pmdOrder);
-        boolean wasSet = (pmdBitmap[at] & bit) != 0;
+        boolean wasSet = (pmdBitmap[index] & bit) != 0;
         if (value != wasSet) {
             pmdCount += value ? 1 : -1;
         }
-        pmdBitmap[at] = (byte) (value ? pmdBitmap[at] | bit : pmdBitmap[at] & ~bit);
+        pmdBitmap[index] = (byte) (value ? pmdBitmap[index] | bit : pmdBitmap[index] & ~bit);
     }
 
     /** The number of PMD mappings of a folio in all address spaces. */
@@ -410,7 +414,7 @@ public final class AddressSpaces {
      * has ever mapped.
      */
     private int countPmdsOf(@PfnNo int head, boolean withMigrationEntries) {
-        int n = 0;
+        int pmds = 0;
         for (int mm = 0; mm < mmCount && pmdCount > 0; mm++) {
             for (int i = 0; i < bitmapBytesPerMm && tables.mayMap(mm, head); i++) {
                 int bitmapByte = Byte.toUnsignedInt(pmdBitmap[mm * bitmapBytesPerMm + i]);
@@ -419,27 +423,30 @@ public final class AddressSpaces {
                     int range = i * Byte.SIZE + Integer.numberOfTrailingZeros(bits);
                     int va = range << pmdOrder;
                     if (refersTo(ptes[mm * pagesPerMm + va], head, withMigrationEntries)) {
-                        n++;
+                        pmds++;
                     }
                 }
             }
         }
-        return n;
+        return pmds;
     }
 
     /** Whether the PTE maps the page {@code head} or, if such entries count, is a migration entry for that page. */
     private static boolean refersTo(long pte, @PfnNo int head, boolean withMigrationEntries) {
         boolean maps = PteCodec.isPresent(pte) && PteCodec.pfn(pte) == head;
-        return maps || (withMigrationEntries && PteCodec.isMigration(pte) && PteCodec.migrationPfn(pte) == head);
+        if (maps) {
+            return true;
+        }
+        return withMigrationEntries && PteCodec.isMigration(pte) && PteCodec.migrationPfn(pte) == head;
     }
 
     /** The number of bits set in the bytes of {@link #pmdBitmap} from {@code from} up to {@code to}, exclusive. */
-    private int countBits(int from, int to) {
-        int n = 0;
+    private int countPmdsInBitmap(int from, int to) {
+        int pmds = 0;
         for (int i = from; i < to; i++) {
-            n += Integer.bitCount(pmdBitmap[i] & 0xff);
+            pmds += Integer.bitCount(Byte.toUnsignedInt(pmdBitmap[i]));
         }
-        return n;
+        return pmds;
     }
 
     /** The size of the mapping in pages: 1, or the PMD size. */
@@ -465,9 +472,9 @@ public final class AddressSpaces {
      */
     private @VpnNo int firstOfKinds(int mm, int first, int last, int kinds) {
         int base = mm * pagesPerMm;
-        int at = tables.firstOfKinds(base + first, base + last, kinds);
+        int index = tables.firstOfKinds(base + first, base + last, kinds);
         // The search returns an index past the range if it finds nothing.
-        return at <= base + last ? Ids.vpn(at - base) : Ids.NO_VPN;
+        return index <= base + last ? Ids.vpn(index - base) : Ids.NO_VPN;
     }
 
     /** The first swap entry from first to last, or {@link Ids#NO_VPN}. */
@@ -484,12 +491,12 @@ public final class AddressSpaces {
     public boolean anyMigration(@PfnNo int pfn) {
         int last = ptes.length - 1;
         // Jump from one migration entry to the next, through the PTEs of all address spaces.
-        int at = tables.firstOfKinds(0, last, PteCounts.MIGRATION_MASK);
-        while (at <= last) {
-            if (PteCodec.migrationPfn(ptes[at]) == pfn) {
+        int index = tables.firstOfKinds(0, last, PteCounts.MIGRATION_MASK);
+        while (index <= last) {
+            if (PteCodec.migrationPfn(ptes[index]) == pfn) {
                 return true;
             }
-            at = tables.firstOfKinds(at + 1, last, PteCounts.MIGRATION_MASK);
+            index = tables.firstOfKinds(index + 1, last, PteCounts.MIGRATION_MASK);
         }
         return false;
     }
@@ -528,7 +535,8 @@ public final class AddressSpaces {
 
     /** Records that the page pinned here, if any, was unmapped or moved. */
     public void displacePin(int mm, @VpnNo int va) {
-        pinFlags.set(mm * pagesPerMm + va, pinFlags.get(mm * pagesPerMm + va) & ~PIN_STILL_MAPPED);
+        int index = mm * pagesPerMm + va;
+        pinFlags.set(index, pinFlags.get(index) & ~PIN_STILL_MAPPED);
     }
 
     public void removePin(int mm, @VpnNo int va) {
@@ -558,18 +566,18 @@ public final class AddressSpaces {
         in.get(pmdBitmap);
         // A snapshot has no counters, so compute them again.
         tables.rebuildAfterLoad();
-        pmdCount = countBits(0, pmdBitmap.length);
+        pmdCount = countPmdsInBitmap(0, pmdBitmap.length);
         for (int mm = 0; mm < mmCount; mm++) {
             mtePages[mm] = countMtePages(mm);
         }
     }
 
     private int countMtePages(int mm) {
-        int n = 0;
+        int taggedPages = 0;
         for (int va = 0; va < pagesPerMm; va++) {
-            n += VmaFlags.mte(vmas[mm * pagesPerMm + va]) ? 1 : 0;
+            taggedPages += VmaFlags.mte(vmas[mm * pagesPerMm + va]) ? 1 : 0;
         }
-        return n;
+        return taggedPages;
     }
 
     // ---- self-check
@@ -583,7 +591,7 @@ public final class AddressSpaces {
                 return "mm " + mm + ": counts " + mtePages[mm] + " VM_MTE pages, has " + countMtePages(mm);
             }
         }
-        int markedRanges = countBits(0, pmdBitmap.length);
+        int markedRanges = countPmdsInBitmap(0, pmdBitmap.length);
         if (pmdCount != markedRanges) {
             return "page tables: count " + pmdCount + " PMD mappings, have " + markedRanges;
         }

@@ -18,6 +18,22 @@ import dev.pagetwin.spec.id.ZapReason;
  * "queries" read them, so two queries may read the same field. Unused fields are 0, because the checker compares saved
  * copies of the kernel's state (snapshots) byte by byte.
  *
+ * <p>These are the fields that each kind of call uses, and what they then hold:
+ *
+ * <pre>
+ * kind          va         lastOrNext  page         sourceOrBlock  flag          other fields
+ * ZAPPING       first PTE  last PTE                                              reason
+ * FORKING       next PTE                                                         child
+ * PROTECTING    next PTE   last PTE                                tag progress
+ * MOVING        old start  next PTE                                rollingBack   to, lenOrTries, size
+ * COPYING       fault                  the copy     the original   unshare
+ * SWAPPING_IN   fault                  page, if any                bypass        slot
+ * INSTALLING    fault                  page                                      slot
+ * COLLAPSING    first PTE  last PTE    new folio                   copied
+ * POKING                               page
+ * RESERVING     fault                  page         block          allocating    lenOrTries
+ * </pre>
+ *
  * <p>For example, {@link #fork} records the child and the next PTE to copy. Each later step of the fork reads them with
  * {@link #child} and {@link #va}, copies that PTE, and calls {@code fork} again with the address of the following PTE.
  * After the last PTE, it calls {@link #end} instead.
@@ -33,15 +49,15 @@ public final class Calls {
      * The value of {@link #flag} in an mprotect that is zeroing the memory tags of its next page. An mprotect that
      * turns on memory tagging must do that for an untagged page before it changes the PTE.
      */
-    private static final byte CLEARING = 1;
+    private static final byte CLEARING_TAGS = 1;
 
     /**
      * The value of {@link #flag} in an mprotect that has found its next page untagged, but is not zeroing the tags yet.
      */
     private static final byte SAW_UNTAGGED = 2;
 
-    private static final CallKind[] KINDS = CallKind.values();
-    private static final ZapReason[] REASONS = ZapReason.values();
+    private static final CallKind[] CALL_KINDS = CallKind.values();
+    private static final ZapReason[] ZAP_REASONS = ZapReason.values();
 
     // The 0 of an unused field, in each unit. These differ from Ids.NO_PFN and its like, which are -1.
     private static final @PfnNo int UNUSED_PFN = Ids.pfn(0);
@@ -65,7 +81,7 @@ public final class Calls {
 
     /**
      * For most kinds of call, a boolean, which has its own query: {@link #rollingBack}, {@link #copied}, {@link
-     * #bypass}, {@link #unshare} or {@link #allocating}. For an mprotect, it is 0, {@link #CLEARING} or {@link
+     * #bypass}, {@link #unshare} or {@link #allocating}. For an mprotect, it is 0, {@link #CLEARING_TAGS} or {@link
      * #SAW_UNTAGGED}.
      */
     private final byte[] flag;
@@ -89,22 +105,22 @@ public final class Calls {
     private final int[] size;
 
     /** The number of forks in progress. It is usually 0, which lets {@link #beingForked} skip its search. */
-    private int forks;
+    private int forksInProgress;
 
     public Calls(Geometry geometry) {
-        int n = geometry.mms();
-        kind = new byte[n];
-        va = new @VpnNo int[n];
-        lastOrNext = new @VpnNo int[n];
-        reason = new byte[n];
-        child = new int[n];
-        flag = new byte[n];
-        sourceOrBlock = new @PfnNo int[n];
-        page = new @PfnNo int[n];
-        slot = new @SlotNo int[n];
-        to = new @VpnNo int[n];
-        lenOrTries = new int[n];
-        size = new int[n];
+        int mmCount = geometry.mms();
+        kind = new byte[mmCount];
+        va = new @VpnNo int[mmCount];
+        lastOrNext = new @VpnNo int[mmCount];
+        reason = new byte[mmCount];
+        child = new int[mmCount];
+        flag = new byte[mmCount];
+        sourceOrBlock = new @PfnNo int[mmCount];
+        page = new @PfnNo int[mmCount];
+        slot = new @SlotNo int[mmCount];
+        to = new @VpnNo int[mmCount];
+        lenOrTries = new int[mmCount];
+        size = new int[mmCount];
     }
 
     // ---- transitions
@@ -134,7 +150,7 @@ public final class Calls {
     public void protect(int mm, @VpnNo int next, @VpnNo int lastVa, boolean clearing) {
         begin(mm, CallKind.PROTECTING, next);
         lastOrNext[mm] = lastVa;
-        flag[mm] = clearing ? CLEARING : 0;
+        flag[mm] = clearing ? CLEARING_TAGS : 0;
     }
 
     /** Records that an mprotect has found its next page untagged. */
@@ -243,10 +259,10 @@ public final class Calls {
     /** Replaces the call in progress with one of this kind, whose other fields are all 0. */
     private void begin(int mm, CallKind callKind, @VpnNo int at) {
         if (is(mm, CallKind.FORKING)) {
-            forks--;
+            forksInProgress--;
         }
         if (callKind == CallKind.FORKING) {
-            forks++;
+            forksInProgress++;
         }
         kind[mm] = (byte) callKind.ordinal();
         va[mm] = at;
@@ -268,8 +284,9 @@ public final class Calls {
 
     // ---- queries
 
+    /** The kind of the call in progress, or {@code NONE}. */
     public CallKind kind(int mm) {
-        return KINDS[kind[mm]];
+        return CALL_KINDS[kind[mm]];
     }
 
     public boolean is(int mm, CallKind callKind) {
@@ -311,17 +328,19 @@ public final class Calls {
         return is(mm, CallKind.MOVING) && flag[mm] != 0;
     }
 
+    /** Why a zap clears its range: for munmap, exit or {@code MADV_DONTNEED}. */
     public ZapReason reason(int mm) {
-        return REASONS[reason[mm]];
+        return ZAP_REASONS[reason[mm]];
     }
 
+    /** The address space that a fork creates. */
     public int child(int mm) {
         return child[mm];
     }
 
     /** Whether an mprotect is clearing tags under the page table lock. */
     public boolean clearing(int mm) {
-        return is(mm, CallKind.PROTECTING) && flag[mm] == CLEARING;
+        return is(mm, CallKind.PROTECTING) && flag[mm] == CLEARING_TAGS;
     }
 
     /** Whether an mprotect has found its next page untagged, and holds only the page table lock so far. */
@@ -388,7 +407,7 @@ public final class Calls {
 
     /** Whether the address space is a child that fork has not finished. */
     public boolean beingForked(int mm) {
-        for (int parent = 0; forks > 0 && parent < kind.length; parent++) {
+        for (int parent = 0; forksInProgress > 0 && parent < kind.length; parent++) {
             if (is(parent, CallKind.FORKING) && child[parent] == mm) {
                 return true;
             }
@@ -423,7 +442,7 @@ public final class Calls {
 
     /** Describes an invalid field of the call, or returns an empty string. */
     public String malformed(int mm, Geometry geometry) {
-        if (kind[mm] < 0 || kind[mm] >= KINDS.length || reason[mm] < 0 || reason[mm] >= REASONS.length) {
+        if (!isIndex(kind[mm], CALL_KINDS.length) || !isIndex(reason[mm], ZAP_REASONS.length)) {
             return "the call is of no known kind";
         }
         if (!argumentsAreInRange(mm, geometry)) {
@@ -444,10 +463,11 @@ public final class Calls {
     private boolean argumentsAreInRange(int mm, Geometry geometry) {
         // A reservation uses lenOrTries for its failed attempts. An mremap's length may be the whole address space.
         int lenLimit = is(mm, CallKind.RESERVING) ? MAX_TRIES : geometry.vas() + 1;
+        boolean isFlagValid = flag[mm] == 0 || flag[mm] == 1 || sawUntagged(mm);
         return isIndex(va[mm], geometry.vas())
                 && isIndexOrNone(lastOrNext[mm], geometry.vas())
                 && isIndex(child[mm], geometry.mms())
-                && (flag[mm] == 0 || flag[mm] == 1 || sawUntagged(mm))
+                && isFlagValid
                 && isIndex(sourceOrBlock[mm], geometry.frames())
                 && isIndexOrNone(page[mm], geometry.frames())
                 && isIndex(slot[mm], geometry.slots())
@@ -547,7 +567,7 @@ public final class Calls {
 
     public void load(Snapshot.Reader in) {
         for (int mm = 0; mm < kind.length; mm++) {
-            CallKind saved = KINDS[in.getByte()];
+            CallKind saved = CALL_KINDS[in.getByte()];
             // begin() updates the count of forks, and zeroes the fields. If the kind is unchanged, the count is right
             // already, and the fields are either 0 already or overwritten below.
             if (!is(mm, saved)) {

@@ -26,6 +26,10 @@ import java.util.function.LongSupplier;
  * <p>So in each case an outer party starts first, and an <em>inner party</em> interrupts it. If the outer party ends
  * before the moment comes, the inner party simply runs after it.
  *
+ * <p>For example, with a store, {@code beforeWrite} and the number 1, hardware dirties the PTE just before the step
+ * first writes it. A step that has read the PTE earlier, and now stores a value computed from that read, loses the
+ * dirty bit.
+ *
  * <p>A <em>step</em> is one operation of the simulated kernel. A <em>contpte block</em> is an aligned group of PTEs
  * that share a TLB entry. The lockless reader, {@code RacingAccess.GUP}, reads the whole block to gather its young and
  * dirty bits, and starts again if the block changes meanwhile. The <em>listener</em> passes events to the checker.
@@ -127,8 +131,11 @@ public final class OtherCpu {
     /** Called before each read of a PTE, by the step or by the reader. */
     void beforeRead(int readMm, int readVa) {
         // Cut off a reader that has used up its budget of reads.
-        if (readerBudget > 0 && --readerBudget == 0) {
-            throw new ReaderWaits();
+        if (readerBudget > 0) {
+            readerBudget--;
+            if (readerBudget == 0) {
+                throw new ReaderWaits();
+            }
         }
         // With a lockless reader, every read counts. Otherwise only a read of the accessed PTE counts.
         boolean isRelevant = access == RacingAccess.GUP || (readMm == mm && readVa == va);
@@ -152,8 +159,11 @@ public final class OtherCpu {
     }
 
     private void countDown() {
-        if (countdown > 0 && --countdown == 0) {
-            runInnerParty();
+        if (countdown > 0) {
+            countdown--;
+            if (countdown == 0) {
+                runInnerParty();
+            }
         }
     }
 

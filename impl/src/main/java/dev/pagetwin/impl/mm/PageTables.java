@@ -27,6 +27,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * number of its address space, {@code mm}, and of its virtual page, {@code va}. An accessor whose name ends in
  * {@code All} acts on {@code count} consecutive PTEs, like Linux's {@code *_ptes} functions.
  *
+ * <p>For example, with 8 pages in each address space, the PTE of {@code mm} 1 and {@code va} 3 is {@code words[11]}.
+ * {@code set(1, 3, pte)} stores it through {@link #write}, which also keeps two search aids up to date:
+ * {@link #counts}, with which a scan skips empty ranges, and the range of PFNs that the address space has mapped, with
+ * which an rmap walk skips address spaces.
+ *
  * <p>With <em>contpte</em>, an aligned group of PTEs that map consecutive pages, a <em>contpte block</em>, is
  * <em>folded</em> into one TLB entry by setting {@code PTE_CONT} in each PTE. This class never folds. A <em>step</em>
  * is one operation of the simulated kernel, such as a page fault.
@@ -49,6 +54,10 @@ public class PageTables {
 
     /** The maximum number of PTEs, so that index arithmetic cannot overflow. */
     private static final int MAX_WORDS = 1 << 30;
+
+    // The PFN bounds of an address space that has mapped nothing. No PFN lies between them.
+    private static final int EMPTY_LOWEST_PFN = Integer.MAX_VALUE;
+    private static final int EMPTY_HIGHEST_PFN = -1;
 
     /** The number of virtual pages in each address space. */
     private final int vas;
@@ -95,9 +104,8 @@ public class PageTables {
         counts = new PteCounts(words.length);
         lowestPfn = new int[geometry.mms()];
         highestPfn = new int[geometry.mms()];
-        // The bounds begin as an empty range.
-        Arrays.fill(lowestPfn, Integer.MAX_VALUE);
-        Arrays.fill(highestPfn, -1);
+        Arrays.fill(lowestPfn, EMPTY_LOWEST_PFN);
+        Arrays.fill(highestPfn, EMPTY_HIGHEST_PFN);
         contPtes = geometry.cont();
     }
 
@@ -159,7 +167,7 @@ public class PageTables {
         if (otherCpu != null) {
             otherCpu.beforeWrite(mm, va);
         }
-        return store(mm, va, word);
+        return storeAndReport(mm, va, word);
     }
 
     /**
@@ -180,7 +188,7 @@ public class PageTables {
             otherCpu.beforeWrite(mm, va);
         }
         long found = words[mm * vas + va];
-        return found == expected ? store(mm, va, word) : found;
+        return found == expected ? storeAndReport(mm, va, word) : found;
     }
 
     /** Changes a PTE in place with a {@code cmpxchg} loop, so that no hardware update is lost. */
@@ -202,7 +210,7 @@ public class PageTables {
     }
 
     /** Stores a PTE and tells the listener. Returns the old PTE. */
-    private long store(int mm, int va, long word) {
+    private long storeAndReport(int mm, int va, long word) {
         long oldValue = storeUnreported(mm, va, word);
         if (otherCpu != null && PteCodec.isValid(oldValue) && PteCodec.isYoung(oldValue)) {
             racedYoungWrites++;
@@ -239,7 +247,8 @@ public class PageTables {
      */
     protected final void breakFor(int mm, int va, long next) {
         long oldValue = word(mm, va);
-        if (PteCodec.isValid(oldValue) && PteCodec.isValid(next) && !PteCodec.isSamePage(oldValue, next)) {
+        boolean areBothValid = PteCodec.isValid(oldValue) && PteCodec.isValid(next);
+        if (areBothValid && !PteCodec.isSamePage(oldValue, next)) {
             write(mm, va, PteCodec.NONE);
             flushed(mm, va, 1);
         }
@@ -439,14 +448,15 @@ public class PageTables {
     /** The hardware update of a PMD mapping on an access. */
     final void hardwareMarkPmd(int mm, @VpnNo int va, int pages, boolean write) {
         for (int i = at(mm, va); i < at(mm, va + pages); i++) {
-            words[i] = PteCodec.mkYoung(write ? PteCodec.mkDirty(words[i]) : words[i]);
+            long accessed = write ? PteCodec.mkDirty(words[i]) : words[i];
+            words[i] = PteCodec.mkYoung(accessed);
         }
     }
 
     /** Clears all page tables of an address space. */
     public final void remove(int mm) {
-        lowestPfn[mm] = Integer.MAX_VALUE;
-        highestPfn[mm] = -1;
+        lowestPfn[mm] = EMPTY_LOWEST_PFN;
+        highestPfn[mm] = EMPTY_HIGHEST_PFN;
         // Jump from one non-empty PTE to the next.
         int last = at(mm, vas - 1);
         int index = firstOfKinds(at(mm, 0), last, PteCounts.ALL);

@@ -17,6 +17,17 @@ import org.apiguardian.api.API;
  * first write through a writable PTE, which is a PTE with DBM (dirty bit modifier). So a writable PTE has RDONLY for as
  * long as it is clean. {@link #canonical} makes the two states agree, so that PTEs can be compared with {@code ==}.
  *
+ * <p>These are the usual combinations of the three bits:
+ *
+ * <pre>
+ * DBM  RDONLY  DIRTY
+ *  0     1       0     read-only and clean
+ *  0     1       1     read-only and dirty, as after wrprotect() of a dirty PTE
+ *  1     1       0     writable and clean
+ *  1     0       0     writable, and just written: hardware has cleared RDONLY
+ *  1     0       1     writable and dirty, in the form that canonical() returns
+ * </pre>
+ *
  * <p><b>Other terms.</b> A <em>contpte block</em> is an aligned group of PTEs that share one TLB entry. A page is
  * <em>exclusive</em> if only one process has it ({@code PageAnonExclusive}). Tags are MTE's memory tags.
  *
@@ -83,7 +94,7 @@ public final class PteCodec {
     private static final long USER = 1L << 6;
     private static final long RDONLY = 1L << 7;
     private static final long INNER_SHAREABLE = 3L << 8;
-    private static final long AF = 1L << 10;
+    private static final long ACCESS_FLAG = 1L << 10;
     private static final long NOT_GLOBAL = 1L << 11;
     private static final int PFN_SHIFT = 12;
     private static final long PFN_MASK = (1L << 36) - 1;
@@ -97,7 +108,7 @@ public final class PteCodec {
     private static final long FAULT_ON_ACCESS = 1L << 60;
 
     /** The bits that every new present PTE has. */
-    private static final long EVERY_PRESENT = PAGE | INNER_SHAREABLE | AF | NOT_GLOBAL | NO_EXEC;
+    private static final long EVERY_PRESENT = PAGE | INNER_SHAREABLE | ACCESS_FLAG | NOT_GLOBAL | NO_EXEC;
 
     /** All bits that a present PTE may have. {@link #SPECIAL} is left out, since only the zero page has it. */
     private static final long PRESENT_FIELDS = VALID
@@ -137,7 +148,9 @@ public final class PteCodec {
      */
     public static long present(@PfnNo int pfn, Prot prot, boolean tagged, boolean dirty) {
         long pfnBits = (long) pfn << PFN_SHIFT;
-        long word = EVERY_PRESENT | pfnBits | (tagged ? ATTR_NORMAL_TAGGED : 0) | (dirty ? DIRTY : 0);
+        long memoryAttribute = tagged ? ATTR_NORMAL_TAGGED : 0;
+        long softwareDirty = dirty ? DIRTY : 0;
+        long word = EVERY_PRESENT | pfnBits | memoryAttribute | softwareDirty;
         if (prot == Prot.NONE) {
             return word | PROT_NONE | RDONLY;
         }
@@ -243,17 +256,17 @@ public final class PteCodec {
 
     /** {@code pte_young}. The PTE must be present. */
     public static boolean isYoung(long pte) {
-        return (pte & AF) != 0;
+        return (pte & ACCESS_FLAG) != 0;
     }
 
     /** {@code pte_mkyoung}. */
     public static long mkYoung(long pte) {
-        return pte | AF;
+        return pte | ACCESS_FLAG;
     }
 
     /** {@code pte_mkold}. The PTE must be present. */
     public static long mkOld(long pte) {
-        return pte & ~AF;
+        return pte & ~ACCESS_FLAG;
     }
 
     /**
@@ -263,7 +276,7 @@ public final class PteCodec {
     public static long withFlagsOf(long pte, long other) {
         // mkDirty() clears CONT, so put that bit back.
         long withDirty = isDirty(other) ? mkDirty(pte) | (pte & CONT) : pte;
-        return withDirty | (other & AF);
+        return withDirty | (other & ACCESS_FLAG);
     }
 
     /** Makes {@code youngPte}, as {@link #present} builds it, old if {@code other} is old. */
@@ -313,7 +326,8 @@ public final class PteCodec {
     /** The PTE without young, dirty and {@code PTE_CONT}, for comparison within a contpte block. */
     public static long common(long pte) {
         // Setting RDONLY removes the hardware dirty state.
-        return (withoutCont(pte) & ~(DIRTY | AF)) | RDONLY;
+        long oldAndSoftwareClean = withoutCont(pte) & ~(DIRTY | ACCESS_FLAG);
+        return oldAndSoftwareClean | RDONLY;
     }
 
     /** The PTE with the memory attribute of another ({@code PTE_ATTRINDX}). */
@@ -321,7 +335,7 @@ public final class PteCodec {
         return (pte & ~ATTR_MASK) | (other & ATTR_MASK);
     }
 
-    /** The hardware update of a writable PTE on a write: sets AF and clears RDONLY. */
+    /** The hardware update of a writable PTE on a write: sets the access flag and clears RDONLY. */
     public static long hardwareDirty(long pte) {
         return isWritable(pte) ? mkYoung(pte) & ~RDONLY : pte;
     }
@@ -384,6 +398,7 @@ public final class PteCodec {
         return SPECIAL | present(Ids.pfn(0), readable ? Prot.RO : Prot.NONE, tagged, /* dirty= */ false);
     }
 
+    /** Whether the PTE maps the shared zero page. */
     public static boolean isZero(long pte) {
         return isMapped(pte) && (pte & SPECIAL) != 0;
     }
@@ -397,11 +412,12 @@ public final class PteCodec {
 
     /** Builds a swap entry from a swap type, an offset in pages and the exclusive bit. */
     public static long swap(int type, int offset, boolean exclusive) {
-        return ((long) type << TYPE_SHIFT)
-                | ((long) (offset + HEADER_PAGES) << OFFSET_SHIFT)
-                | (exclusive ? SWAP_EXCLUSIVE : 0);
+        long typeBits = (long) type << TYPE_SHIFT;
+        long offsetBits = (long) (offset + HEADER_PAGES) << OFFSET_SHIFT;
+        return typeBits | offsetBits | (exclusive ? SWAP_EXCLUSIVE : 0);
     }
 
+    /** Whether the PTE is a swap entry for a slot of a swap device. A migration entry is not. */
     public static boolean isSwap(long pte) {
         return pte != NONE && !isMapped(pte) && swapType(pte) < FIRST_RESERVED_TYPE;
     }
@@ -443,7 +459,9 @@ public final class PteCodec {
      * @param dirty whether the PTE that it replaces was dirty
      */
     public static long migration(@PfnNo int pfn, int type, boolean dirty) {
-        return ((long) type << TYPE_SHIFT) | ((long) pfn << OFFSET_SHIFT) | (dirty ? MIGRATION_DIRTY : 0);
+        long typeBits = (long) type << TYPE_SHIFT;
+        long pfnBits = (long) pfn << OFFSET_SHIFT;
+        return typeBits | pfnBits | (dirty ? MIGRATION_DIRTY : 0);
     }
 
     public static boolean isMigration(long pte) {

@@ -20,6 +20,9 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
  *   <tr><td>36 to 63</td><td>swap cache slot plus 1, or 0</td></tr>
  * </table>
  *
+ * <p>For example, the word 0x10150081 is an order-0 page that one PTE maps: mapcount 1, refcount 1, data 5, and the
+ * flags 0x81, allocated and exclusive. {@link Frames} is the interface to these words for the rest of the kernel.
+ *
  * <p>The word of a frame that was never used is 0. Only this class updates the overflow markers and maps;
  * {@code FrameWordsTest} compares all fields with plain integers.
  */
@@ -156,7 +159,8 @@ final class FrameWords {
     int add(int pfn, int countShift, int delta) {
         int field = countField(words[pfn], countShift);
         int sum = field + delta;
-        if (field == OVERFLOWED || sum < 0 || sum >= OVERFLOWED) {
+        boolean sumFitsInField = sum >= 0 && sum < OVERFLOWED;
+        if (field == OVERFLOWED || !sumFitsInField) {
             // The old or the new count does not fit in the field, so go through the overflow map.
             sum = count(pfn, countShift) + delta;
             setCount(pfn, countShift, sum);
@@ -179,7 +183,9 @@ final class FrameWords {
             setCount(pfn, MAPCOUNT_SHIFT, 0);
         }
         boolean clearsOrder = (words[pfn] & ~kept & ORDER) != 0;
-        largeFrames -= clearsOrder ? 1 : 0;
+        if (clearsOrder) {
+            largeFrames--;
+        }
         words[pfn] &= kept;
     }
 
@@ -208,7 +214,9 @@ final class FrameWords {
         largeFrames = 0;
         long[] count = new long[1];
         for (int pfn = 0; pfn < words.length; pfn++) {
-            largeFrames += order(pfn) == 0 ? 0 : 1;
+            if (order(pfn) != 0) {
+                largeFrames++;
+            }
             for (int countShift : COUNT_SHIFTS) {
                 if (hasOverflowed(pfn, countShift)) {
                     in.get(count);

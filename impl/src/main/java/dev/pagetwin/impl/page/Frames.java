@@ -27,6 +27,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Each {@code struct page} is one long, called a <em>word</em>. {@link FrameWords} reads and writes the fields of a
  * word, and {@link FrameWord} defines the flag bits.
  *
+ * <p>For example, an order-2 folio in the frames 4 to 7, in the swap cache at slot 8, with two pages mapped:
+ *
+ * <pre>
+ * PFN        4    5    6    7
+ * order      2    2    2    2    in every page, so that head(6) can round down to 4
+ * refcount   6    0    0    0    4 for the swap cache and 2 for the PTEs; refcount(6) returns 6
+ * mapcount   1    1    0    0
+ * slot       8    -    -    -    slot(6) returns 8 + 2
+ * </pre>
+ *
+ * <p>The kernel's code paths reach this class as {@code k.frames}. Its methods come in this order: allocation and
+ * references, shortcuts for bulk operations, folio state, dynamic tag storage, tags, and snapshots (saved copies of the
+ * state, to which the checker can return).
+ *
  * <p>With <em>dynamic tag storage</em>, the tags of a page are stored in another frame, which the kernel may also use
  * for data. The kernel must <em>reserve</em> that frame before it writes tags. If the kernel uses a frame for both at
  * once, this class corrupts the tags or the data, as hardware would.
@@ -42,7 +56,7 @@ public final class Frames {
      * Marks a migration destination to which nothing was copied yet. {@link #MOVED} is set only on a source, so the two
      * flags can share a bit.
      */
-    private static final int EMPTY = MOVED;
+    private static final int AWAITS_COPY = MOVED;
 
     private static final int DIRTY = FrameWord.DIRTY;
     private static final int WRITEBACK = FrameWord.WRITEBACK;
@@ -92,15 +106,15 @@ public final class Frames {
 
     /** @throws IllegalArgumentException if the geometry has more swap slots than a frame's word can number */
     public Frames(Geometry geometry) {
-        int n = geometry.frames();
+        int frameCount = geometry.frames();
         granules = geometry.granules();
-        structPages = new FrameWords(n);
+        structPages = new FrameWords(frameCount);
         words = structPages.words;
-        pincount = new SparseIntArray(n, /* defaultValue= */ 0);
-        migrationTo = new SparseIntArray(n, Ids.NO_PFN);
+        pincount = new SparseIntArray(frameCount, /* defaultValue= */ 0);
+        migrationTo = new SparseIntArray(frameCount, Ids.NO_PFN);
         tags = new TagMemory(geometry);
         regions = geometry.regions();
-        reserved = new byte[regions.isEmpty() ? 0 : n];
+        reserved = new byte[regions.isEmpty() ? 0 : frameCount];
         if (geometry.slots() - 1 > FrameWords.LAST_SLOT) {
             throw new IllegalArgumentException(
                     geometry.slots() + " slots, expected " + (FrameWords.LAST_SLOT + 1) + " at most");
@@ -114,7 +128,7 @@ public final class Frames {
     // ---- allocation and references
 
     public boolean isFree(@PfnNo int pfn) {
-        return !has(pfn, ALLOCATED);
+        return !hasFlag(pfn, ALLOCATED);
     }
 
     /**
@@ -173,7 +187,8 @@ public final class Frames {
     /** The folio's head page, or the frame itself if it is free. */
     public @PfnNo int head(@PfnNo int pfn) {
         // A folio is aligned to its size, so clearing the low "order" bits of the PFN finds the head.
-        return Ids.pfn(pfn & (-1 << structPages.order(pfn)));
+        int alignmentMask = -1 << structPages.order(pfn);
+        return Ids.pfn(pfn & alignmentMask);
     }
 
     /** The order of the page's folio. */
@@ -211,11 +226,11 @@ public final class Frames {
 
     /** How many PTEs map a page of the folio ({@code folio_mapcount}). */
     public int folioMapcount(@PfnNo int pfn) {
-        int n = 0;
+        int mappings = 0;
         for (int i = 0; i < pages(pfn); i++) {
-            n += structPages.count(head(pfn) + i, FrameWords.MAPCOUNT_SHIFT);
+            mappings += structPages.count(head(pfn) + i, FrameWords.MAPCOUNT_SHIFT);
         }
-        return n;
+        return mappings;
     }
 
     /** {@code folio_add_anon_rmap}: increments the mapcount. */
@@ -226,17 +241,17 @@ public final class Frames {
     /** {@code folio_remove_rmap}: decrements the mapcount, and clears {@code PageAnonExclusive} at zero. */
     public void removeRmap(@PfnNo int pfn) {
         if (addToMapcount(pfn, -1) == 0) {
-            set(pfn, ANON_EXCLUSIVE, false);
+            setFlag(pfn, ANON_EXCLUSIVE, false);
         }
     }
 
     /** {@code PageAnonExclusive}. */
     public boolean anonExclusive(@PfnNo int pfn) {
-        return has(pfn, ANON_EXCLUSIVE);
+        return hasFlag(pfn, ANON_EXCLUSIVE);
     }
 
     public void setAnonExclusive(@PfnNo int pfn, boolean value) {
-        set(pfn, ANON_EXCLUSIVE, value);
+        setFlag(pfn, ANON_EXCLUSIVE, value);
     }
 
     /** The folio's pin count, as tested by {@code page_maybe_dma_pinned}. */
@@ -361,14 +376,14 @@ public final class Frames {
 
     /** Whether the migration destination has replaced the folio. */
     public boolean moved(@PfnNo int pfn) {
-        // MOVED shares its bit with EMPTY, so the bit does not count on a folio that is itself a destination.
-        return has(head(pfn), MOVED) && lock(pfn) != FolioLock.DESTINATION;
+        // MOVED shares its bit with AWAITS_COPY, so the bit does not count on a folio that is itself a destination.
+        return hasFlag(head(pfn), MOVED) && lock(pfn) != FolioLock.DESTINATION;
     }
 
     /** Whether the folio has a migration destination to which nothing was copied yet. */
     public boolean awaitsCopy(@PfnNo int pfn) {
         @PfnNo int to = migrationTo(head(pfn));
-        return to != Ids.NO_PFN && has(to, EMPTY);
+        return to != Ids.NO_PFN && hasFlag(to, AWAITS_COPY);
     }
 
     /**
@@ -376,7 +391,7 @@ public final class Frames {
      * before unlocking the destination, or {@link #moved} would take the shared bit for {@code MOVED}.
      */
     public void setEmpty(@PfnNo int to, boolean value) {
-        set(to, EMPTY, value);
+        setFlag(to, AWAITS_COPY, value);
     }
 
     /**
@@ -387,44 +402,44 @@ public final class Frames {
      */
     public void setMigrationTo(@PfnNo int pfn, @PfnNo int to, boolean moved) {
         migrationTo.set(head(pfn), to);
-        set(head(pfn), MOVED, moved);
+        setFlag(head(pfn), MOVED, moved);
     }
 
     /** {@code folio_test_dirty}. */
     public boolean dirty(@PfnNo int pfn) {
-        return has(head(pfn), DIRTY);
+        return hasFlag(head(pfn), DIRTY);
     }
 
     public void setDirty(@PfnNo int pfn, boolean value) {
-        set(head(pfn), DIRTY, value);
+        setFlag(head(pfn), DIRTY, value);
     }
 
     /**
      * Whether the folio was freed with {@code MADV_FREE} (it lacks {@code PG_swapbacked}), so reclaim may discard it.
      */
     public boolean lazyFree(@PfnNo int pfn) {
-        return has(head(pfn), LAZY_FREE);
+        return hasFlag(head(pfn), LAZY_FREE);
     }
 
     public void setLazyFree(@PfnNo int pfn, boolean value) {
-        set(head(pfn), LAZY_FREE, value);
+        setFlag(head(pfn), LAZY_FREE, value);
     }
 
     /** {@code PageKsm}. */
     public boolean ksm(@PfnNo int pfn) {
-        return has(pfn, FrameWord.KSM);
+        return hasFlag(pfn, FrameWord.KSM);
     }
 
     public void setKsm(@PfnNo int pfn, boolean value) {
-        set(pfn, FrameWord.KSM, value);
+        setFlag(pfn, FrameWord.KSM, value);
     }
 
     public boolean writeback(@PfnNo int pfn) {
-        return has(head(pfn), WRITEBACK);
+        return hasFlag(head(pfn), WRITEBACK);
     }
 
     public void setWriteback(@PfnNo int pfn, boolean value) {
-        set(head(pfn), WRITEBACK, value);
+        setFlag(head(pfn), WRITEBACK, value);
     }
 
     /** The slot of a page in the swap cache ({@code page_private}), or {@link Ids#NO_SLOT}. */
@@ -490,8 +505,8 @@ public final class Frames {
             if (isTagStorageOfRegion) {
                 // One frame of tag storage holds the tags of ratio() consecutive data pages. The last of these pages
                 // may lie beyond the region, which holds() tests.
-                int first = region.memStart() + offset * region.ratio();
-                for (int pfn = first; pfn < first + region.ratio() && region.holds(pfn); pfn++) {
+                int firstDataPage = region.memStart() + offset * region.ratio();
+                for (int pfn = firstDataPage; pfn < firstDataPage + region.ratio() && region.holds(pfn); pfn++) {
                     corruptTags(Ids.pfn(pfn));
                 }
             }
@@ -572,14 +587,15 @@ public final class Frames {
     }
 
     public TagState tagState(@PfnNo int pfn) {
-        if (has(pfn, MTE_TAGGED)) {
+        if (hasFlag(pfn, MTE_TAGGED)) {
             return TagState.TAGGED;
         }
-        return has(pfn, MTE_LOCK) ? TagState.LOCKED : TagState.UNTAGGED;
+        return hasFlag(pfn, MTE_LOCK) ? TagState.LOCKED : TagState.UNTAGGED;
     }
 
+    /** {@code PG_mte_tagged}: whether the tags of the page are valid. */
     public boolean tagged(@PfnNo int pfn) {
-        return has(pfn, MTE_TAGGED);
+        return hasFlag(pfn, MTE_TAGGED);
     }
 
     /**
@@ -587,7 +603,7 @@ public final class Frames {
      * set, and only means that nobody else may initialise the tags.
      */
     public void setTagged(@PfnNo int pfn) {
-        set(pfn, MTE_BITS, true);
+        setFlag(pfn, MTE_BITS, true);
         if (listener != null) {
             listener.flagSet(pfn);
         }
@@ -602,13 +618,14 @@ public final class Frames {
 
     /** {@code try_page_mte_tagging}: sets {@code PG_mte_lock} and returns whether it was clear. */
     public boolean tryTagLock(@PfnNo int pfn) {
-        boolean acquired = !has(pfn, MTE_LOCK);
-        set(pfn, MTE_LOCK, true);
+        boolean acquired = !hasFlag(pfn, MTE_LOCK);
+        setFlag(pfn, MTE_LOCK, true);
         return acquired;
     }
 
+    /** Clears {@code PG_mte_tagged} and {@code PG_mte_lock}. The tags themselves stay. */
     public void clearTagFlags(@PfnNo int pfn) {
-        set(pfn, MTE_BITS, false);
+        setFlag(pfn, MTE_BITS, false);
     }
 
     /** Changes the refcount of exactly this frame, which should be a head page. Returns the new refcount. */
@@ -621,11 +638,12 @@ public final class Frames {
         return structPages.add(pfn, FrameWords.MAPCOUNT_SHIFT, delta);
     }
 
-    private boolean has(@PfnNo int pfn, int flag) {
+    /** Whether the word of exactly this frame, not of its head page, has the flag bit. */
+    private boolean hasFlag(@PfnNo int pfn, int flag) {
         return structPages.has(pfn, flag);
     }
 
-    private void set(@PfnNo int pfn, int flag, boolean value) {
+    private void setFlag(@PfnNo int pfn, int flag, boolean value) {
         structPages.set(pfn, flag, value);
     }
 

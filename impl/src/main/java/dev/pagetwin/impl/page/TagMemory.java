@@ -18,6 +18,10 @@ import java.util.Objects;
  * has a <em>slab object</em>: a numbered piece of a large byte array (a <em>chunk</em>) with all its tags. The object
  * is allocated when a granule first gets a different tag. It is freed when a write of the whole page, or of its last
  * granule, leaves the page uniform. Free objects form a list, linked through their first bytes.
+ *
+ * <p>For example, in a large kernel a page whose granules all have tag 3 has the entry -4 in {@link #objectOrTag}. A
+ * store of tag 7 to one granule allocates a slab object, say number 0, fills it with tag 3 and writes the 7. The entry
+ * is then 0. Zeroing the page's tags frees the object, and leaves the entry -1.
  */
 public final class TagMemory {
     /** The maximum size of the flat array in bytes. A kernel that needs more counts as large. */
@@ -122,7 +126,8 @@ public final class TagMemory {
             NibbleTags.set(chunkOf(object), offsetInChunk(object), granule, tag);
             // The page may have become uniform again. Testing that reads the whole page, so test only after a write to
             // the last granule, which is where a loop over the page ends.
-            if (granule == granules - 1 && isUniform(chunkOf(object), offsetInChunk(object), tag & TAG_MASK)) {
+            boolean isLastGranule = granule == granules - 1;
+            if (isLastGranule && isUniform(chunkOf(object), offsetInChunk(object), tag & TAG_MASK)) {
                 makeUniform(pfn, tag & TAG_MASK);
             }
         }
@@ -253,7 +258,7 @@ public final class TagMemory {
         int base = offsetInChunk(object);
         int next = 0;
         for (int i = 0; i < LINK_BYTES; i++) {
-            next |= (chunk[base + i] & 0xff) << (Byte.SIZE * i);
+            next |= Byte.toUnsignedInt(chunk[base + i]) << (Byte.SIZE * i);
         }
         return next;
     }
@@ -270,7 +275,8 @@ public final class TagMemory {
         for (int pfn = 0; pfn < objectOrTag.length; pfn++) {
             int object = objectOrTag[pfn];
             // The entries from -16 to -1 are valid: they stand for uniform pages.
-            if (object < -TAG_VALUES || object >= objectCount || (object >= 0 && seen[object])) {
+            boolean isOutOfRange = object < -TAG_VALUES || object >= objectCount;
+            if (isOutOfRange || (object >= 0 && seen[object])) {
                 return "pfn " + pfn + ": its tag slab object is out of range or shared";
             }
             if (object >= 0) {

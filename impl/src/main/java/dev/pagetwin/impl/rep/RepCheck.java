@@ -23,6 +23,10 @@ import java.util.Arrays;
  *   <li>It compares the counters, flags and back pointers of each frame and slot with those counts.
  * </ol>
  *
+ * <p>For example, suppose that two PTEs map a page that is also in the swap cache. The first pass counts two mappings
+ * and two references. The second pass adds the swap cache's reference, and so expects the mapcount 2 and the refcount
+ * 3. {@code Kernel.checkRep} runs this check.
+ *
  * <p>An index is validated before it is used, so that corrupt state cannot crash the check.
  *
  * <p>Each part of the kernel checks its own fields, in a method called {@code malformed} or {@code miscounted}. Such a
@@ -81,16 +85,16 @@ public final class RepCheck {
         Arrays.fill(bypassClaims, 0);
 
         // The first pass.
-        checkFile();
+        checkAndCountFile();
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
-            checkCall(mm);
+            checkAndCountCall(mm);
             String problem = k.mms.tables().malformed(mm);
             if (!problem.isEmpty()) {
                 throw new RepError("mm " + mm + ", " + problem);
             }
             for (int va = 0; va < k.geometry.vas(); va++) {
-                checkPte(mm, va);
-                checkPin(mm, va);
+                checkAndCountPte(mm, va);
+                checkAndCountPin(mm, va);
             }
         }
 
@@ -103,7 +107,7 @@ public final class RepCheck {
             checkSlot(Ids.slot(i));
         }
         for (int i = 0; i < k.geometry.frames(); i++) {
-            checkCached(Ids.pfn(i));
+            checkSlotPointsBack(Ids.pfn(i));
         }
         // Memory for tags can be reserved on demand. Some of it must be marked as being reserved (anyClaimed) exactly
         // while some fault is in the middle of such a reservation (anyReserving).
@@ -138,13 +142,13 @@ public final class RepCheck {
     // ---- the shmem file
 
     /** Checks the shmem file, and counts its references to pages and swap slots. */
-    private void checkFile() {
+    private void checkAndCountFile() {
         throwIfAny(k.cache.malformed(k.geometry));
-        for (int off = 0; off < k.geometry.offsets(); off++) {
-            if (k.cache.page(off) != Ids.NO_PFN) {
-                references[k.cache.page(off)]++;
-            } else if (k.cache.slot(off) != Ids.NO_SLOT) {
-                swapEntries[k.cache.slot(off)]++;
+        for (int fileOffset = 0; fileOffset < k.geometry.offsets(); fileOffset++) {
+            if (k.cache.page(fileOffset) != Ids.NO_PFN) {
+                references[k.cache.page(fileOffset)]++;
+            } else if (k.cache.slot(fileOffset) != Ids.NO_SLOT) {
+                swapEntries[k.cache.slot(fileOffset)]++;
             }
         }
     }
@@ -152,7 +156,7 @@ public final class RepCheck {
     // ---- address spaces
 
     /** Checks the call in progress, and counts the references and slots that it holds. */
-    private void checkCall(int mm) {
+    private void checkAndCountCall(int mm) {
         String problem = k.calls.malformed(mm, k.geometry);
         if (!problem.isEmpty()) {
             throw new RepError("mm " + mm + ": " + problem);
@@ -201,20 +205,19 @@ public final class RepCheck {
     }
 
     /** Checks a PTE and its VMA's file offset, and counts the mapping or swap entry. */
-    private void checkPte(int mm, int va) {
+    private void checkAndCountPte(int mm, int va) {
         long pte = k.mms.pte(mm, Ids.vpn(va));
         byte vma = k.mms.vma(mm, Ids.vpn(va));
         boolean isUnmapped = pte == PteCodec.NONE && !k.mms.isPmdMapped(mm, va) && !VmaFlags.mapped(vma);
-        int off = k.mms.offset(mm, Ids.vpn(va));
-        boolean hasOffset = off >= 0;
+        int fileOffset = k.mms.offset(mm, Ids.vpn(va));
+        boolean hasOffset = fileOffset >= 0;
         // A page of a shared VMA must have an offset within the file. Every other page must have none (-1).
-        if (off >= k.geometry.offsets() || hasOffset != VmaFlags.shared(vma)) {
-            throw new RepError("mm " + mm + ", va " + va + ": maps offset " + off + " of the file");
+        if (fileOffset >= k.geometry.offsets() || hasOffset != VmaFlags.shared(vma)) {
+            throw new RepError("mm " + mm + ", va " + va + ": maps offset " + fileOffset + " of the file");
         }
         // An address space that does not exist must have neither a PTE nor a VMA.
-        String problem = k.mms.alive(mm) || isUnmapped
-                ? describeBadPte(pte)
-                : "something is mapped in an mm that does not exist";
+        boolean isMappedInDeadMm = !k.mms.alive(mm) && !isUnmapped;
+        String problem = isMappedInDeadMm ? "something is mapped in an mm that does not exist" : describeBadPte(pte);
         if (!problem.isEmpty()) {
             throw new RepError("mm " + mm + ", va " + va + ": " + problem);
         }
@@ -234,7 +237,7 @@ public final class RepCheck {
      * Checks and counts the pin that was taken through this address, if there is one. An address without a pin must not
      * have the two flags of a pin: that it is for writing, and that its page is still mapped here ({@code pinPlaced}).
      */
-    private void checkPin(int mm, int va) {
+    private void checkAndCountPin(int mm, int va) {
         @PfnNo int pfn = k.mms.pin(mm, Ids.vpn(va));
         // The pinned frame must exist, and so must the address space that has pinned it.
         if (!isIndexOrNone(pfn, k.geometry.frames()) || (pfn != Ids.NO_PFN && !k.mms.alive(mm))) {
@@ -288,7 +291,8 @@ public final class RepCheck {
         // The swap cache holds one reference for each page of the folio.
         int swapCacheRefs = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
         // Whoever holds the folio's lock also holds a reference.
-        int expectedRefcount = references[head] + swapCacheRefs + (k.frames.locked(pfn) ? 1 : 0);
+        int lockHolderRefs = k.frames.locked(pfn) ? 1 : 0;
+        int expectedRefcount = references[head] + swapCacheRefs + lockHolderRefs;
         if (k.frames.refcount(pfn) != expectedRefcount) {
             throw new RepError(
                     "pfn " + pfn + ": _refcount is " + k.frames.refcount(pfn) + ", references " + expectedRefcount);
@@ -300,7 +304,8 @@ public final class RepCheck {
             throw new RepError("pfn " + pfn + ": _mapcount is " + k.frames.mapcount(pfn) + ", PTEs " + mappings[pfn]);
         }
         // A tail page must be in use, and must lie within the folio of its head page.
-        if (head != pfn && (k.frames.isFree(pfn) || pfn >= head + k.frames.pages(head))) {
+        boolean isTailPage = head != pfn;
+        if (isTailPage && (k.frames.isFree(pfn) || pfn >= head + k.frames.pages(head))) {
             throw new RepError("pfn " + pfn + ": is a free or out-of-range tail page of pfn " + head);
         }
         // A frame must be free exactly if nothing refers to it, and a free frame must be cleared.
@@ -341,8 +346,7 @@ public final class RepCheck {
         if (!isIndexOrNone(to, k.geometry.frames())) {
             throw new RepError("pfn " + pfn + ": migrates to a frame that does not exist");
         }
-        if (to != Ids.NO_PFN
-                && (k.frames.lock(pfn) != FolioLock.MIGRATION || k.frames.lock(to) != FolioLock.DESTINATION)) {
+        if (to != Ids.NO_PFN && !areLockedForMigration(pfn, to)) {
             throw new RepError("pfn " + pfn + ": migrates to pfn " + to + ", but not both are locked for it");
         }
         // moved means that the destination has taken this folio's place.
@@ -354,13 +358,17 @@ public final class RepCheck {
         }
     }
 
+    private boolean areLockedForMigration(@PfnNo int source, @PfnNo int destination) {
+        return k.frames.lock(source) == FolioLock.MIGRATION && k.frames.lock(destination) == FolioLock.DESTINATION;
+    }
+
     /** The number of pages whose migration destination is this page. */
     private int countSources(@PfnNo int pfn) {
-        int n = 0;
+        int sources = 0;
         for (int i = 0; i < k.geometry.frames(); i++) {
-            n += k.frames.migrationTo(Ids.pfn(i)) == pfn ? 1 : 0;
+            sources += k.frames.migrationTo(Ids.pfn(i)) == pfn ? 1 : 0;
         }
-        return n;
+        return sources;
     }
 
     /** Whether the frame's data and flags are all clear, as a free frame requires. */
@@ -378,7 +386,7 @@ public final class RepCheck {
     }
 
     /** Checks that the slot of a page in the swap cache points back to the page. */
-    private void checkCached(@PfnNo int pfn) {
+    private void checkSlotPointsBack(@PfnNo int pfn) {
         if (k.frames.inSwapCache(pfn) && k.swap.cachedAt(k.frames.slot(pfn)) != pfn) {
             throw new RepError("pfn " + pfn + ": is cached for a slot that has another page, or none");
         }
@@ -402,7 +410,9 @@ public final class RepCheck {
         }
         // SWAP_HAS_CACHE has at most one owner: a page in the swap cache, a fault that has claimed the slot, or the
         // swap slot cache. The last is not the swap cache: it is a list of freed slots that wait to be released.
-        int cacheOwners = (cached == Ids.NO_PFN ? 0 : 1) + bypassClaims[slot] + (k.swap.inSlotCache(slot) ? 1 : 0);
+        int swapCacheOwners = cached == Ids.NO_PFN ? 0 : 1;
+        int slotCacheOwners = k.swap.inSlotCache(slot) ? 1 : 0;
+        int cacheOwners = swapCacheOwners + bypassClaims[slot] + slotCacheOwners;
         if (cacheOwners > 1) {
             throw new RepError("slot " + slot + ": SWAP_HAS_CACHE has several owners");
         }
@@ -413,7 +423,8 @@ public final class RepCheck {
         if (k.swap.inSlotCache(slot) && (swapEntries[slot] > 0 || !mayBeInSlotCache(Ids.slot(slot)))) {
             throw new RepError("slot " + slot + ": is in the swap slot cache, but in use or the cache is off");
         }
-        if ((k.swap.isFree(slot) || k.swap.inSlotCache(slot)) && k.swap.data(slot) != 0) {
+        boolean isFreed = k.swap.isFree(slot) || k.swap.inSlotCache(slot);
+        if (isFreed && k.swap.data(slot) != 0) {
             throw new RepError("slot " + slot + ": is freed, but still has data");
         }
         if (!k.swap.isFree(slot) && k.swap.deviceStateOf(Ids.slot(slot)) == SwapDeviceState.OFF) {

@@ -23,6 +23,16 @@ import java.util.Arrays;
  *   <li>The slot is in the <em>swap slot cache</em>. Despite the similar name, that holds no pages: it is a list of
  *       slots that are no longer used, and that wait to be freed.
  * </ul>
+ *
+ * <p>For example, these are the {@code swap_map} bytes of a slot while its page is swapped out and the process forks:
+ *
+ * <pre>
+ * 0x00   free
+ * 0x40   the page is in the swap cache, and still mapped
+ * 0x41   a swap entry has replaced the PTE
+ * 0x01   the page has left the swap cache
+ * 0x02   fork has copied the swap entry
+ * </pre>
  */
 public final class SwapMap {
     /**
@@ -57,14 +67,14 @@ public final class SwapMap {
     private final int[] slotCacheCounts;
 
     /** How many slots of each swap device are not free. */
-    private final int[] used;
+    private final int[] usedCounts;
 
     public SwapMap(Geometry geometry) {
         this.geometry = geometry;
         deviceStates = new byte[geometry.devices()];
         slotCacheCounts = new int[geometry.devices()];
         Arrays.fill(deviceStates, (byte) SwapDeviceState.ON.ordinal());
-        used = new int[geometry.devices()];
+        usedCounts = new int[geometry.devices()];
         int slots = geometry.slots();
         map = new byte[slots];
         inSlotCache = new byte[slots];
@@ -90,8 +100,8 @@ public final class SwapMap {
 
     /** Whether any swap device is in this state. */
     public boolean anyDeviceIs(SwapDeviceState state) {
-        for (byte b : deviceStates) {
-            if (b == state.ordinal()) {
+        for (byte deviceState : deviceStates) {
+            if (deviceState == state.ordinal()) {
                 return true;
             }
         }
@@ -100,12 +110,12 @@ public final class SwapMap {
 
     /** Whether some slot of a swap device is not free. */
     public boolean inUse(int device) {
-        return used[device] > 0;
+        return usedCounts[device] > 0;
     }
 
     /** Whether no slot of a swap device is free. */
     public boolean full(int device) {
-        return used[device] == geometry.slotsPerDevice();
+        return usedCounts[device] == geometry.slotsPerDevice();
     }
 
     /** Sets a slot's byte in {@link #inSlotCache} to 0 or 1, and updates its device's counter. */
@@ -120,14 +130,15 @@ public final class SwapMap {
     }
 
     /**
-     * Writes the slot's {@code swap_map} byte, and adjusts {@link #used} if the slot becomes free or stops being free.
+     * Writes the slot's {@code swap_map} byte, and adjusts {@link #usedCounts} if the slot becomes free or stops being
+     * free.
      */
-    private void put(@SlotNo int slot, int value) {
+    private void setMapByte(@SlotNo int slot, int value) {
         boolean wasFree = map[slot] == 0;
         boolean becomesFree = value == 0;
         map[slot] = (byte) value;
         if (wasFree != becomesFree) {
-            used[geometry.swapDeviceOf(slot)] += becomesFree ? -1 : 1;
+            usedCounts[geometry.swapDeviceOf(slot)] += becomesFree ? -1 : 1;
         }
     }
 
@@ -178,7 +189,7 @@ public final class SwapMap {
             return false;
         }
         // The count is in the low bits, so this leaves SWAP_HAS_CACHE unchanged.
-        put(slot, map[slot] + 1);
+        setMapByte(slot, map[slot] + 1);
         return true;
     }
 
@@ -187,18 +198,18 @@ public final class SwapMap {
         if (count(slot) == 0) {
             return false;
         }
-        put(slot, map[slot] - 1);
+        setMapByte(slot, map[slot] - 1);
         return true;
     }
 
     /** Sets {@code SWAP_HAS_CACHE} ({@code swapcache_prepare}), which allocates the slot if it is free. */
     public void setHasCache(@SlotNo int slot) {
-        put(slot, map[slot] | HAS_CACHE);
+        setMapByte(slot, map[slot] | HAS_CACHE);
     }
 
     /** Clears {@code SWAP_HAS_CACHE}. */
     public void clearHasCache(@SlotNo int slot) {
-        put(slot, map[slot] & ~HAS_CACHE);
+        setMapByte(slot, map[slot] & ~HAS_CACHE);
     }
 
     /**
@@ -206,14 +217,14 @@ public final class SwapMap {
      * the checker does not treat two states as different just because of it.
      */
     public void setInSlotCache(@SlotNo int slot) {
-        put(slot, HAS_CACHE);
+        setMapByte(slot, HAS_CACHE);
         putInSlotCache(slot, 1);
         data[slot] = 0;
     }
 
     /** Frees the slot and discards its data ({@code swap_slot_free_notify}). */
     public void setFree(@SlotNo int slot) {
-        put(slot, 0);
+        setMapByte(slot, 0);
         putInSlotCache(slot, 0);
         data[slot] = 0;
     }
@@ -270,7 +281,7 @@ public final class SwapMap {
 
     /** Accounts for {@code count} calls of {@link #allocateUncounted} on a swap device. */
     public void countAllocated(int device, int count) {
-        used[device] += count;
+        usedCounts[device] += count;
     }
 
     /**
@@ -291,7 +302,7 @@ public final class SwapMap {
             // A slot in the swap slot cache is not free yet, so it still counts as used.
             slotCacheCounts[device] += count;
         } else {
-            used[device] -= count;
+            usedCounts[device] -= count;
         }
     }
 
@@ -313,7 +324,7 @@ public final class SwapMap {
         in.get(data);
         in.get(cache);
         in.get(deviceStates);
-        countNonZero(map, used);
+        countNonZero(map, usedCounts);
         countNonZero(inSlotCache, slotCacheCounts);
     }
 
@@ -333,7 +344,7 @@ public final class SwapMap {
      * Recounts the slots. Describes a per-device counter that is wrong, or returns an empty string if all are right.
      */
     public String miscounted() {
-        String problem = miscounted(map, used, "are not free");
+        String problem = miscounted(map, usedCounts, "are not free");
         return problem.isEmpty() ? miscounted(inSlotCache, slotCacheCounts, "are in the swap slot cache") : problem;
     }
 

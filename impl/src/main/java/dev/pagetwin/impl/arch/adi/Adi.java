@@ -25,12 +25,17 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  *
  * <p>A {@link TagStore} consists of <em>descriptors</em>. Each holds the saved tags of a range of addresses, and counts
  * its users: the saves that were not restored yet. A descriptor is named by its index, and -1 means none.
+ *
+ * <p>For example, reclaim unmaps the page at address 2, which saves its tags under that address. mremap then moves the
+ * swap entry to address 6. A fault there finds no saved tags, so the tags are lost, and the descriptor keeps its user.
  */
 public class Adi implements ArchHooks {
     /** The number of descriptors in each address space. */
     private static final int DESCRIPTORS = 2;
     /** The most pages that one descriptor covers. */
     private static final int PAGES_PER_DESCRIPTOR = 2;
+
+    private static final int NO_DESCRIPTOR = -1;
 
     private @MonotonicNonNull ArchEnv env;
     /** The tag store of each address space. */
@@ -231,7 +236,7 @@ public class Adi implements ArchHooks {
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
         // Tags are saved by address, so none can be found without an address space.
-        int descriptor = mm < 0 ? -1 : stores[mm].covering(va);
+        int descriptor = mm < 0 ? NO_DESCRIPTOR : stores[mm].covering(va);
         if (descriptor < 0) {
             return false;
         }

@@ -21,6 +21,17 @@ import java.util.function.BooleanSupplier;
  * <p>Hardware may set the young and dirty bits in any PTE of a folded block, so a read <em>gathers</em> these bits from
  * all PTEs of the block. In this class a <em>word</em> is a raw PTE as it is stored, without gathered bits.
  *
+ * <p>For example, with blocks of 4 PTEs, a folio in the frames 8 to 11 is mapped at the addresses 4 to 7. C stands for
+ * {@code PTE_CONT}, and D for dirty:
+ *
+ * <pre>
+ * va                           4      5      6      7
+ * after set() of 4, 5 and 6    8      9      10     -
+ * after set() of 7             8 C    9 C    10 C   11 C    the last PTE folds the block
+ * after a store to 5           8 C    9 CD   10 C   11 C    get() now says dirty for all four
+ * after getAndClear() of 6     8 D    9 D    -      11 D    unfolding has spread the dirty bit
+ * </pre>
+ *
  * <p>A PTE is addressed by its address space, {@code mm}, and its virtual page number, {@code va}. These helpers occur
  * throughout:
  *
@@ -78,11 +89,8 @@ public class ContpteTables extends PageTables {
      * qualifies.
      */
     protected void tryFold(int mm, int va, long pte) {
-        if (isLastOfBlock(va)
-                && isLastFrame(pte)
-                && isFoldable(pte)
-                && isOneFolio(mm, va, pte)
-                && isUniform(mm, va, pte)) {
+        boolean mayCompleteBlock = isLastOfBlock(va) && isLastFrame(pte) && isFoldable(pte);
+        if (mayCompleteBlock && isOneFolio(mm, va, pte) && isUniform(mm, va, pte)) {
             convert(mm, va, pte, /* cont= */ true);
         }
     }
@@ -150,11 +158,13 @@ public class ContpteTables extends PageTables {
     protected void convert(int mm, int va, long pte, boolean cont) {
         int first = first(va);
         long pteOfFirstPage = PteCodec.advance(PteCodec.withoutCont(pte), first - va);
-        long word = cont ? PteCodec.withCont(pteOfFirstPage) : pteOfFirstPage;
-        long wordWithOldFlags = clearBlock(mm, first, word);
+        long newFirstPte = cont ? PteCodec.withCont(pteOfFirstPage) : pteOfFirstPage;
+        // Break: clear the block and flush it, keeping the young and dirty bits of all its PTEs.
+        long wordWithOldFlags = clearBlock(mm, first, newFirstPte);
         flushBlock(mm, first);
+        // Make: write the new PTEs.
         for (int i = 0; i < blockSize; i++) {
-            syncTags(mm, first + i, PteCodec.advance(word, i));
+            syncTags(mm, first + i, PteCodec.advance(newFirstPte, i));
             write(mm, first + i, PteCodec.advance(wordWithOldFlags, i));
         }
     }
@@ -215,20 +225,20 @@ public class ContpteTables extends PageTables {
     @Override
     public long getLockless(int mm, @VpnNo int va) {
         long pte = word(mm, va);
-        int next = first(va);
+        int neighbourVa = first(va);
         int retries = 0;
-        while (PteCodec.isCont(pte) && next < first(va) + blockSize) {
-            long neighbour = word(mm, next);
-            long expectedNeighbour = PteCodec.advance(pte, next - va);
+        while (PteCodec.isCont(pte) && neighbourVa < first(va) + blockSize) {
+            long neighbour = word(mm, neighbourVa);
+            long expectedNeighbour = PteCodec.advance(pte, neighbourVa - va);
             if (isOfSameBlock(neighbour, expectedNeighbour)) {
                 pte = PteCodec.withFlagsOf(pte, neighbour);
-                next++;
+                neighbourVa++;
             } else if (++retries == MAX_LOCKLESS_RETRIES) {
                 return PteCodec.NONE;
             } else {
                 // The block has changed under the reader, so start again.
                 pte = word(mm, va);
-                next = first(va);
+                neighbourVa = first(va);
             }
         }
         return pte;
@@ -323,6 +333,7 @@ public class ContpteTables extends PageTables {
         }
     }
 
+    /** Whether contpte is enabled. A block size of 1 turns it off. */
     @Override
     public boolean folds() {
         return blockSize > 1;
@@ -428,13 +439,14 @@ public class ContpteTables extends PageTables {
     /** Widens the range to whole folded blocks, and clears the flags without unfolding. */
     @Override
     public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
-        int from = PteCodec.isCont(word(mm, va)) ? first(va) : va;
+        // Each end of the range moves outwards to the boundary of its block, if that block is folded.
+        int widenedStart = PteCodec.isCont(word(mm, va)) ? first(va) : va;
         int last = end(va, count) - 1;
-        int to = PteCodec.isCont(word(mm, last)) ? first(last) + blockSize : last + 1;
-        for (int i = from; i < to; i++) {
+        int widenedEnd = PteCodec.isCont(word(mm, last)) ? first(last) + blockSize : last + 1;
+        for (int i = widenedStart; i < widenedEnd; i++) {
             clearFlags(mm, i, flags);
         }
-        flushed(mm, from, to - from);
+        flushed(mm, widenedStart, widenedEnd - widenedStart);
     }
 
     /**
@@ -469,15 +481,16 @@ public class ContpteTables extends PageTables {
         int last = va + count - 1;
         // The range, widened to whole folded blocks. This reads words() directly, because each call of word() would
         // give a racing CPU a chance to run.
-        int from = PteCodec.isCont(words()[at(mm, va)]) ? first(va) : va;
-        int to = PteCodec.isCont(words()[at(mm, last)]) ? first(last) + blockSize : last + 1;
+        int widenedStart = PteCodec.isCont(words()[at(mm, va)]) ? first(va) : va;
+        int widenedEnd = PteCodec.isCont(words()[at(mm, last)]) ? first(last) + blockSize : last + 1;
         boolean mustBeYoung = hasYoungWord(mm, va, last + 1);
-        boolean mayBeYoung = isRacing() || hasYoungWord(mm, from, to);
+        boolean mayBeYoung = isRacing() || hasYoungWord(mm, widenedStart, widenedEnd);
         int youngWritesBefore = racedYoungWrites();
         boolean answer = clearYoung.getAsBoolean();
         // A racing CPU may have made a PTE young just before the design made it old. The answer must then be true.
         // racedYoungWrites() counts the young PTEs that were overwritten during a race, so it shows this case.
-        boolean clearedRacingYoung = racedYoungWrites() > youngWritesBefore && !hasYoungWord(mm, from, to);
+        boolean clearedRacingYoung =
+                racedYoungWrites() > youngWritesBefore && !hasYoungWord(mm, widenedStart, widenedEnd);
         boolean isWrongYes = answer && !mayBeYoung;
         boolean isWrongNo = !answer && (mustBeYoung || clearedRacingYoung);
         if (isWrongYes || isWrongNo) {
@@ -513,9 +526,9 @@ public class ContpteTables extends PageTables {
                 return "va " + va + ": I5: PTE_CONT in an invalid PTE";
             }
             if (PteCodec.isCont(word)) {
-                String wrong = describeMalformedBlock(mm, va, word);
-                if (!wrong.isEmpty()) {
-                    return "va " + va + ": " + wrong;
+                String problem = describeMalformedBlock(mm, va, word);
+                if (!problem.isEmpty()) {
+                    return "va " + va + ": " + problem;
                 }
             }
         }
@@ -524,11 +537,11 @@ public class ContpteTables extends PageTables {
 
     /** Checks the rules I1 to I4 for the block of a folded PTE. Returns an empty string if they hold. */
     private String describeMalformedBlock(int mm, int va, long word) {
-        int first = first(va);
-        if (first + blockSize > vas()) {
+        int blockStart = first(va);
+        if (blockStart + blockSize > vas()) {
             return "I1: contpte block extends past the address space";
         }
-        for (int i = first; i < first + blockSize; i++) {
+        for (int i = blockStart; i < blockStart + blockSize; i++) {
             long pagePte = word(mm, i);
             if (!PteCodec.isCont(pagePte)) {
                 return "I1: PTE_CONT in only part of a contpte block";
@@ -542,7 +555,7 @@ public class ContpteTables extends PageTables {
                 return "I3: PTEs of a contpte block differ in attributes or protection";
             }
         }
-        int firstPfn = PteCodec.pfn(word) - (va - first);
+        int firstPfn = PteCodec.pfn(word) - (va - blockStart);
         if (offsetInBlock(firstPfn) != 0) {
             return "I2: contpte block starts at an unaligned PFN";
         }

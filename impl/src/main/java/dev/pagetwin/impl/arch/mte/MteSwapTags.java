@@ -22,6 +22,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * written to swap, kept after they are restored, and freed with the swap slot. Nothing is saved for a page without
  * {@code PG_mte_tagged}.
  *
+ * <p>The kernel calls the hooks in this order for one tagged page:
+ *
+ * <ol>
+ *   <li>{@link #prepareToSwap} copies the page's tags into the store, before the page is written to its slot.
+ *   <li>{@link #swapRestore} copies them to the new page of a swap-in. They stay in the store, since another process
+ *       may still have a swap entry for the slot.
+ *   <li>{@link #swapInvalidatePage} removes them when the slot is freed.
+ * </ol>
+ *
  * <p>This is the reference <em>design</em>, the default implementation of the architecture's hooks. It keeps the tags
  * in a {@link SavedTagStore}. Its subclasses choose another store, or override one protected method, often to plant a
  * bug for the checker to find. {@code env()} gives access to the kernel's pages and slots.
@@ -104,10 +113,10 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
 
     /** Stores the slot's saved tags, replacing any older ones. */
     protected boolean store(@SlotNo int slot, byte[] tags) {
-        return put(key(slot), tags);
+        return putAndCount(key(slot), tags);
     }
 
-    private boolean put(long key, byte[] tags) {
+    private boolean putAndCount(long key, byte[] tags) {
         int sizeBefore = tagStore().size();
         boolean stored = tagStore().put(key, tags);
         updateDeviceCount(key, sizeBefore);
@@ -271,17 +280,17 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         if (tagStore().size() == 0) {
             return EMPTY_SNAPSHOT;
         }
-        int words = wordsPerPage();
-        long[] saved = new long[env().geometry().slots() * (1 + words)];
+        int longsPerPage = snapshotLongsPerPage();
+        long[] saved = new long[env().geometry().slots() * (1 + longsPerPage)];
         int at = 0;
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
             byte[] tags = savedTags(Ids.slot(slot));
             if (tags != null) {
                 saved[at++] = slot;
                 for (int i = 0; i < tags.length; i++) {
-                    saved[at + i / Long.BYTES] |= (tags[i] & 0xffL) << shiftInWord(i);
+                    saved[at + i / Long.BYTES] |= Byte.toUnsignedLong(tags[i]) << shiftInWord(i);
                 }
-                at += words;
+                at += longsPerPage;
             }
         }
         return Arrays.copyOf(saved, at);
@@ -289,17 +298,18 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
 
     @Override
     public void load(long[] saved) {
-        int words = wordsPerPage();
+        int longsPerPage = snapshotLongsPerPage();
         if (tagStore().size() > 0) {
             tagStore().clear();
             Arrays.fill(countByDevice, 0);
         }
-        for (int at = 0; at < saved.length; at += 1 + words) {
+        for (int at = 0; at < saved.length; at += 1 + longsPerPage) {
+            // saved[at] is the slot, and the tags follow it.
             byte[] tags = saveBuffer;
             for (int i = 0; i < tags.length; i++) {
                 tags[i] = (byte) (saved[at + 1 + i / Long.BYTES] >>> shiftInWord(i));
             }
-            put(key(Ids.slot((int) saved[at])), tags);
+            putAndCount(key(Ids.slot((int) saved[at])), tags);
         }
     }
 
@@ -309,7 +319,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     }
 
     /** The number of longs that one page's tags take in a snapshot, rounded up. */
-    private int wordsPerPage() {
+    private int snapshotLongsPerPage() {
         return (env().geometry().tagBytes() + Long.BYTES - 1) / Long.BYTES;
     }
 }

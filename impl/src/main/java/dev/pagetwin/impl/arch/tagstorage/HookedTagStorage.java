@@ -26,6 +26,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The design <em>takes</em> a block from the page allocator before tags go into it, and <em>releases</em> it
  * afterwards, both through the {@link TagStorageEnv} from {@link #newEnv}. The superclass still counts the users of
  * each block. Those counts say which blocks the design must hold, and which blocks it has leaked.
+ *
+ * <p>The design's hooks are called at these points in the life of a block:
+ *
+ * <ol>
+ *   <li>{@link #setReserved} calls {@code reserve} when pages get tag storage. The design takes and cleans their
+ *       blocks.
+ *   <li>{@link #free} calls {@code free} when such pages are freed. The design may release a block that has no users
+ *       left, or keep it for later.
+ *   <li>{@link #beforeAllocation} calls {@code reclaim} when a block that was kept is needed for data. The design must
+ *       release it then.
+ * </ol>
  */
 public final class HookedTagStorage extends TagStorage {
     private final Geometry geometry;

@@ -31,6 +31,10 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
  * <p>A new folio gets its blocks from {@link #tryReserve} if they are available at once. Otherwise a later fault calls
  * {@link #claim}, migrates the data out of each block, and ends with {@link #finish} or {@link #abort}.
  *
+ * <p>For example, suppose that frame 8 is a block that stores the tags of the data pages 0 to 3. While none of these
+ * pages has storage, frame 8 may hold ordinary data. When page 1 needs tags, that data migrates away, and the block has
+ * one user. Page 2 can then become its second user at once. After both pages are freed, frame 8 may hold data again.
+ *
  * <p>On a machine without tag storage regions, {@link #isDynamic} is false and every page has storage.
  *
  * <p>This class is the standard behaviour. Subclasses override its protected methods, to model other schemes or bugs.
@@ -63,12 +67,12 @@ public class TagStorage {
     private final int tagBytes;
 
     /** For each region, the calculator of which blocks hold the tags of which pages. */
-    private final BlockRange[] ranges;
+    private final BlockRange[] blockRanges;
 
     private final TagRegion[] regions;
 
     /** The index in {@link #regions} of each data frame, or {@link #NO_REGION}. Empty without dynamic tag storage. */
-    private final int[] regionOf;
+    private final int[] regionOfFrame;
 
     /** The block that each frame of tag storage lies in; {@link Ids#NO_PFN} for other frames. */
     private final @PfnNo int[] blockOfFrame;
@@ -80,13 +84,13 @@ public class TagStorage {
     private final byte[] claimed;
 
     /** The packed tags of pages without storage, by PFN. */
-    private final IntObjectHashMap<byte[]> parked = new IntObjectHashMap<>();
+    private final IntObjectHashMap<byte[]> savedTagsByPfn = new IntObjectHashMap<>();
 
     /** Is told of cache maintenance and of blocks that change their use, so that the checker can test the order. */
     private @Nullable HardwareListener listener;
 
     /** Whether the running code is in atomic context, and so must not sleep. */
-    private boolean atomic;
+    private boolean inAtomicContext;
 
     /** The reference implementation. */
     public TagStorage(Geometry geometry, Claim policy, Frames frames) {
@@ -99,9 +103,9 @@ public class TagStorage {
         this.policy = policy;
         tagBytes = geometry.tagBytes();
         regions = geometry.regions().toArray(new TagRegion[0]);
-        ranges = geometry.regions().stream().map(range).toArray(BlockRange[]::new);
+        blockRanges = geometry.regions().stream().map(range).toArray(BlockRange[]::new);
         int frameCount = regions.length == 0 ? 0 : geometry.frames();
-        regionOf = new int[frameCount];
+        regionOfFrame = new int[frameCount];
         blockOfFrame = new @PfnNo int[frameCount];
         users = new int[frameCount];
         claimed = new byte[frameCount];
@@ -110,13 +114,13 @@ public class TagStorage {
             frames.carveOut();
         }
         for (int i = 0; i < frameCount; i++) {
-            regionOf[i] = NO_REGION;
+            regionOfFrame[i] = NO_REGION;
             blockOfFrame[i] = Ids.NO_PFN;
         }
         for (int regionIndex = 0; regionIndex < regions.length; regionIndex++) {
             TagRegion region = regions[regionIndex];
             for (int i = 0; i < region.memPages(); i++) {
-                regionOf[region.memStart() + i] = regionIndex;
+                regionOfFrame[region.memStart() + i] = regionIndex;
             }
             for (int i = 0; i < region.tagPages(); i++) {
                 int frame = region.tagStart() + i;
@@ -140,7 +144,7 @@ public class TagStorage {
 
     /** Whether the page can ever have tags: some block is assigned to it, whether reserved or not. */
     public boolean taggable(@PfnNo int pfn) {
-        return !isDynamic() || regionOf[pfn] != NO_REGION;
+        return !isDynamic() || regionOfFrame[pfn] != NO_REGION;
     }
 
     /** Whether every page of the folio is {@link #taggable}. */
@@ -160,7 +164,11 @@ public class TagStorage {
 
     /** Whether the page's tags can be written now, without reserving a block first. */
     public boolean hasStorage(@PfnNo int pfn) {
-        return !isDynamic() || frames.reserved(pfn) || (policy == Claim.ALWAYS && taggable(pfn));
+        if (!isDynamic() || frames.reserved(pfn)) {
+            return true;
+        }
+        // Storage that was set aside at boot needs no reservation.
+        return policy == Claim.ALWAYS && taggable(pfn);
     }
 
     /**
@@ -173,7 +181,8 @@ public class TagStorage {
             return false;
         }
         boolean allReserved = policy == Claim.ALWAYS || (policy == Claim.WHEN_TAGGED && anyTaggedVma);
-        return allReserved || users[blockOfFrame[frame]] > 0 || claimed[blockOfFrame[frame]] != 0;
+        @PfnNo int block = blockOfFrame[frame];
+        return allReserved || users[block] > 0 || claimed[block] != 0;
     }
 
     /** Whether all tag storage is reserved while any {@code VM_MTE} VMA exists. */
@@ -218,33 +227,33 @@ public class TagStorage {
      * several regions. Returns false if the visitor stops, or if no block exists for one of the pages.
      */
     protected final boolean visit(@PfnNo int pfn, int pages, Visitor visitor) {
-        for (int at = pfn; at < pfn + pages; ) {
-            int regionIndex = regionOf[at];
+        for (int nextPage = pfn; nextPage < pfn + pages; ) {
+            int regionIndex = regionOfFrame[nextPage];
             if (regionIndex == NO_REGION) {
                 return false;
             }
             // The part of the range that lies in this region.
             int regionEnd = regions[regionIndex].memStart() + regions[regionIndex].memPages();
-            int pagesInRegion = Math.min(pfn + pages, regionEnd) - at;
-            BlockRange range = ranges[regionIndex];
-            boolean regionHasAllBlocks = range.fits(at, pagesInRegion);
+            int pagesInRegion = Math.min(pfn + pages, regionEnd) - nextPage;
+            BlockRange range = blockRanges[regionIndex];
+            boolean regionHasAllBlocks = range.fits(nextPage, pagesInRegion);
             if (!regionHasAllBlocks) {
                 return false;
             }
             // BlockRange numbers the blocks of a region from 0, whereas the visitor gets a block's first PFN.
-            int firstNumber = range.first(at);
-            for (int number = firstNumber; number < firstNumber + range.count(at, pagesInRegion); number++) {
+            int firstNumber = range.first(nextPage);
+            for (int number = firstNumber; number < firstNumber + range.count(nextPage, pagesInRegion); number++) {
                 int blockPfn = range.start(number);
                 boolean isBeyondMemory = blockPfn >= users.length;
                 if (isBeyondMemory) {
                     return false;
                 }
-                int addedUsers = range.users(at, pagesInRegion, number);
+                int addedUsers = range.users(nextPage, pagesInRegion, number);
                 if (!visitor.visit(Ids.pfn(blockPfn), addedUsers)) {
                     return false;
                 }
             }
-            at += pagesInRegion;
+            nextPage += pagesInRegion;
         }
         return true;
     }
@@ -265,13 +274,13 @@ public class TagStorage {
     /** Whether no frame of a block holds data. */
     public boolean empty(@PfnNo int block) {
         // Walk from the first frame of the block for as long as the frames belong to this block.
-        int i = block;
+        int frame = block;
         do {
-            if (!frames.isFree(Ids.pfn(i))) {
+            if (!frames.isFree(Ids.pfn(frame))) {
                 return false;
             }
-            i++;
-        } while (i < blockOfFrame.length && blockOfFrame[i] == block);
+            frame++;
+        } while (frame < blockOfFrame.length && blockOfFrame[frame] == block);
         return true;
     }
 
@@ -465,27 +474,27 @@ public class TagStorage {
 
     /** Whether the page's tags are saved by PFN, because it has no storage. */
     public boolean isParked(@PfnNo int pfn) {
-        return isDynamic() && parked.containsKey(pfn);
+        return isDynamic() && savedTagsByPfn.containsKey(pfn);
     }
 
     /** The packed tags saved for a page without tag storage, or null. */
     public byte @Nullable [] savedTags(@PfnNo int pfn) {
-        return isDynamic() ? parked.get(pfn) : null;
+        return isDynamic() ? savedTagsByPfn.get(pfn) : null;
     }
 
     /** {@code mte_save_tags_by_pfn}: saves tags until the page gets tag storage or is freed. Must not sleep or fail. */
     public void saveTags(@PfnNo int pfn, byte[] packed) {
-        parked.put(pfn, packed.clone());
+        savedTagsByPfn.put(pfn, packed.clone());
     }
 
     /** Frees the tags saved for a page that is being freed. */
     protected void freeSavedTags(@PfnNo int pfn) {
-        parked.remove(pfn);
+        savedTagsByPfn.remove(pfn);
     }
 
     /** Restores the saved tags of a page that now has tag storage. */
     protected void restoreSavedTags(@PfnNo int pfn) {
-        byte[] packed = parked.remove(pfn);
+        byte[] packed = savedTagsByPfn.remove(pfn);
         if (packed != null) {
             // Linux's protocol for initialising tags: take PG_mte_lock, write the tags, and set PG_mte_tagged.
             frames.tryTagLock(pfn);
@@ -498,13 +507,13 @@ public class TagStorage {
 
     /** Enters or leaves atomic context. */
     public void setAtomic(boolean value) {
-        atomic = value;
+        inAtomicContext = value;
     }
 
     /** {@code might_sleep}: lets the checker report a sleep in atomic context. */
     protected final void mightSleep() {
         if (listener != null) {
-            listener.mightSleep(atomic);
+            listener.mightSleep(inAtomicContext);
         }
     }
 
@@ -515,10 +524,10 @@ public class TagStorage {
      * storage by now, because they should then have been freed or restored.
      */
     public void leakedTags(Consumer<String> report) {
-        for (int i : parked.keySet().toSortedArray()) {
-            if (frames.isFree(Ids.pfn(i)) || hasStorage(Ids.pfn(i))) {
-                String why = frames.isFree(Ids.pfn(i)) ? "is free" : "has tag storage";
-                report.accept("the saved tags of page p" + i + ", which " + why);
+        for (int pfn : savedTagsByPfn.keySet().toSortedArray()) {
+            if (frames.isFree(Ids.pfn(pfn)) || hasStorage(Ids.pfn(pfn))) {
+                String why = frames.isFree(Ids.pfn(pfn)) ? "is free" : "has tag storage";
+                report.accept("the saved tags of page p" + pfn + ", which " + why);
             }
         }
     }
@@ -544,13 +553,18 @@ public class TagStorage {
             return;
         }
         // One entry for each frame: a byte that is 1 if the frame has parked tags, and then those tags.
-        byte[] parkedBytes = new byte[users.length * (1 + tagBytes)];
-        parked.forEachKeyValue((pfn, packed) -> {
-            int at = pfn * (1 + tagBytes);
+        byte[] parkedBytes = new byte[users.length * snapshotEntryBytes()];
+        savedTagsByPfn.forEachKeyValue((pfn, packed) -> {
+            int at = pfn * snapshotEntryBytes();
             parkedBytes[at] = 1;
             System.arraycopy(packed, 0, parkedBytes, at + 1, tagBytes);
         });
         out.put(parkedBytes);
+    }
+
+    /** The size of one frame's entry in a snapshot: a byte that says whether tags are saved, and those tags. */
+    private int snapshotEntryBytes() {
+        return 1 + tagBytes;
     }
 
     public void load(Snapshot.Reader in) {
@@ -560,13 +574,13 @@ public class TagStorage {
             // The machine has no dynamic tag storage.
             return;
         }
-        byte[] parkedBytes = new byte[users.length * (1 + tagBytes)];
+        byte[] parkedBytes = new byte[users.length * snapshotEntryBytes()];
         in.get(parkedBytes);
-        parked.clear();
+        savedTagsByPfn.clear();
         for (int pfn = 0; pfn < users.length; pfn++) {
-            int at = pfn * (1 + tagBytes);
+            int at = pfn * snapshotEntryBytes();
             if (parkedBytes[at] != 0) {
-                parked.put(pfn, Arrays.copyOfRange(parkedBytes, at + 1, at + 1 + tagBytes));
+                savedTagsByPfn.put(pfn, Arrays.copyOfRange(parkedBytes, at + 1, at + 1 + tagBytes));
             }
         }
     }

@@ -19,14 +19,27 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link #reuse} makes the PTE writable in one step. Otherwise {@link #copy} copies the page without the page table
  * lock, and {@link #map} installs the copy unless the PTE has changed meanwhile.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number.
+ * <p>For example, after a fork, parent and child map one page read-only. The first to write takes {@code copy} and
+ * {@code map}. That leaves the other as the only owner, so its write takes {@code reuse}.
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
+ *
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.pages}: the page allocator.
+ *   <li>{@code k.mapping}: helpers that build and install PTEs.
+ *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Cow extends KernelPath {
     public Cow(Core k) {
@@ -93,8 +106,8 @@ public class Cow extends KernelPath {
 
     /** {@code ptep_set_access_flags}: makes the PTE writable and dirty. */
     protected void makeWritable(int mm, @VpnNo int va, long pte) {
-        k.mms.setAccessFlags(
-                mm, va, PteCodec.present(PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true));
+        long writablePte = PteCodec.present(PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true);
+        k.mms.setAccessFlags(mm, va, writablePte);
     }
 
     // ---- copy
@@ -116,7 +129,8 @@ public class Cow extends KernelPath {
         if (exclusive(from) || (!busy && reusable(from))) {
             return ResultCode.rejected(Rejection.EXCLUSIVE);
         }
-        rejection = k.guards.canAllocate(to, VmaFlags.mte(k.mms.vma(mm, va)));
+        boolean isVmaTagged = VmaFlags.mte(k.mms.vma(mm, va));
+        rejection = k.guards.canAllocate(to, isVmaTagged);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -124,8 +138,8 @@ public class Cow extends KernelPath {
             return ResultCode.failed(Errno.ENOMEM);
         }
         k.frames.get(from);
-        k.pages.alloc(to, /* zero= */ false, VmaFlags.mte(k.mms.vma(mm, va)));
-        copyPage(to, from, VmaFlags.mte(k.mms.vma(mm, va)));
+        k.pages.alloc(to, /* zero= */ false, isVmaTagged);
+        copyPage(to, from, isVmaTagged);
         // Record the fault in progress and its two pages, for map().
         k.calls.copy(mm, va, from, to, unshares());
         return ResultCode.OK;

@@ -19,14 +19,25 @@ import dev.pagetwin.spec.id.ZapReason;
  * Each {@link #copyPte} then copies one non-empty PTE. {@code k.calls} holds the child and the address of the next PTE
  * meanwhile. Other threads may run between these steps.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
+ *   <li>{@code k.swap}: the swap slots and the swap cache.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.mapping}: helpers that build and install PTEs.
+ *   <li>{@code k.zap}: the code that clears PTEs and releases their pages.
+ *   <li>{@code k.pmd}: the code for huge pages that a PMD maps.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Fork extends KernelPath {
     public Fork(Core k) {
@@ -98,6 +109,7 @@ public class Fork extends KernelPath {
         if (PteCodec.isPresent(pte) && needsCopy(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
+        // The child's swap entry needs a swap count of its own. The fork fails if the count cannot be raised.
         if (swapped && (dupFails || !duplicate(k.swap.slot(pte)))) {
             return abort(mm, child);
         }
@@ -154,7 +166,7 @@ public class Fork extends KernelPath {
         clearExclusive(pfn);
         // The parent's PTE needs a change only if it was writable.
         if (shared != pte) {
-            k.mms.tables().wrprotectAll(mm, va, 1);
+            k.mms.tables().wrprotectAll(mm, va, /* count= */ 1);
         }
         long copy = PteCodec.mkYoung(shared);
         // map raises the page's mapcount, and installs the child's PTE.

@@ -17,14 +17,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * that its content cannot change. {@link #merge} then replaces it with another protected page of equal content, or
  * {@link #mergeZero} with the zero page.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.cache}: the page cache of the model's one shmem file.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.mapping}: helpers that build and install PTEs.
+ *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
+ *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Ksm extends KernelPath {
     public Ksm(Core k) {
@@ -99,8 +108,8 @@ public class Ksm extends KernelPath {
         long pte = k.mms.pte(mm, va);
         byte vma = k.mms.vma(mm, va);
         getMerged(to);
-        k.mapping.map(
-                mm, va, PteCodec.present(to, VmaFlags.prot(vma).min(Prot.RO), VmaFlags.mte(vma), /* dirty= */ false));
+        Prot atMostReadOnly = VmaFlags.prot(vma).min(Prot.RO);
+        k.mapping.map(mm, va, PteCodec.present(to, atMostReadOnly, VmaFlags.mte(vma), /* dirty= */ false));
         dropOldMapping(pte);
         return ResultCode.OK;
     }

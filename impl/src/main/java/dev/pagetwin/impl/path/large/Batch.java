@@ -25,19 +25,33 @@ import dev.pagetwin.spec.id.VpnNo;
  * are {@code MADV_FREE} and its reclaim for a whole large folio. A step is rejected with {@code NOT_LARGE} if there is
  * no batch at its address.
  *
+ * <p>For example, if the PTEs 4 to 7 map the four pages of one folio, and PTE 8 maps another folio, the batch at
+ * address 5 has the length 3. One {@link #zap} step clears the PTEs 5 to 7, where the ordinary path takes three steps.
+ *
  * <p>A <em>contpte block</em> is an aligned group of PTEs that arm64 marks with
  * {@code PTE_CONT}, so that they share one TLB entry. Hardware may set the young or dirty bit in any PTE of the block.
  * {@code k.mms.pte} therefore collects these bits from the whole block, while {@code k.mms.rawPte} reads just one PTE.
  * {@code PteCodec.advance(pte, i)} is the PTE with its PFN increased by {@code i}.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.mapping}: helpers that build and install PTEs.
+ *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
+ *   <li>{@code k.zap}: the code that clears PTEs and releases their pages.
+ *   <li>{@code k.pmd}: the code for huge pages that a PMD maps.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Batch extends KernelPath {
     /** A single PTE is no batch. */
@@ -118,21 +132,22 @@ public class Batch extends KernelPath {
         int child = k.calls.child(mm);
         long pte = k.mms.pte(mm, va);
         // staysExclusive means that a page is exclusive and pinned. Fork cannot share such a page, and must copy it.
-        if (!k.mms.isPmdMapped(mm, va) && PteCodec.isPresent(pte) && k.mapping.staysExclusive(PteCodec.pfn(pte))) {
+        boolean isPresentPte = !k.mms.isPmdMapped(mm, va) && PteCodec.isPresent(pte);
+        if (isPresentPte && k.mapping.staysExclusive(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
         // Cut the batch where the dirty bit changes, and then before the first pinned page.
         int fullLength = batchLength(mm, va, k.mms.lastVa(), /* compareWriteBit= */ false);
-        int limit = countEquallyDirty(mm, va, pte, fullLength);
+        int equallyDirtyLength = countEquallyDirty(mm, va, pte, fullLength);
         int length = 0;
-        while (length < limit && !k.mapping.staysExclusive(Ids.pfn(PteCodec.pfn(pte) + length))) {
+        while (length < equallyDirtyLength && !k.mapping.staysExclusive(Ids.pfn(PteCodec.pfn(pte) + length))) {
             length++;
         }
         if (length < MIN_BATCH) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
         // The child's first PTE: read-only, young, and without PTE_CONT.
-        long copy = PteCodec.mkYoung(PteCodec.withoutCont(PteCodec.wrprotect(pte)));
+        long childPte = PteCodec.mkYoung(PteCodec.withoutCont(PteCodec.wrprotect(pte)));
         for (int i = 0; i < length; i++) {
             // Each of the child's PTEs holds a reference to the folio.
             k.frames.get(PteCodec.pfn(pte));
@@ -141,9 +156,9 @@ public class Batch extends KernelPath {
         if (hasWritablePte(mm, va, length)) {
             k.mms.tables().wrprotectAll(mm, va, length);
         }
-        k.mapping.mapAll(child, va, copy, length);
+        k.mapping.mapAll(child, va, childPte, length);
         for (int i = 0; i < length; i++) {
-            k.arch.copyPte(mm, child, Ids.vpn(va + i), PteCodec.advance(copy, i));
+            k.arch.copyPte(mm, child, Ids.vpn(va + i), PteCodec.advance(childPte, i));
         }
         // Advance the fork to the next PTE after the batch, or end it if none is left.
         fork.proceed(mm, child, va + length);
@@ -228,7 +243,8 @@ public class Batch extends KernelPath {
         // next is the first PTE that has not moved yet.
         @VpnNo int from = k.calls.next(mm);
         int pagesToMove = Math.min(k.calls.len(mm), k.calls.size(mm));
-        int length = batchLength(mm, from, Ids.vpn(k.calls.va(mm) + pagesToMove - 1), /* compareWriteBit= */ true);
+        @VpnNo int lastToMove = Ids.vpn(k.calls.va(mm) + pagesToMove - 1);
+        int length = batchLength(mm, from, lastToMove, /* compareWriteBit= */ true);
         if (length < MIN_BATCH) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
@@ -258,11 +274,10 @@ public class Batch extends KernelPath {
         @VpnNo int va = k.calls.va(mm);
         byte vma = k.mms.vma(mm, va);
         int length = batchLength(mm, va, k.calls.last(mm), /* compareWriteBit= */ true);
-        // target is the new value of the first PTE.
-        long target = length == 0 ? PteCodec.NONE : mprotect.changed(k.mms.pte(mm, va), vma);
+        long newFirstPte = length == 0 ? PteCodec.NONE : mprotect.changed(k.mms.pte(mm, va), vma);
         // Count the leading PTEs that can be changed without first initialising the tags of their page.
         int readyPtes = 0;
-        while (readyPtes < length && !mprotect.needsTagInit(PteCodec.advance(target, readyPtes))) {
+        while (readyPtes < length && !mprotect.needsTagInit(PteCodec.advance(newFirstPte, readyPtes))) {
             readyPtes++;
         }
         if (readyPtes < MIN_BATCH) {
@@ -309,7 +324,8 @@ public class Batch extends KernelPath {
             return isPmdStart && PteCodec.isPresent(k.mms.pte(mm, va)) ? k.mms.pages(mm, va) : 0;
         }
         int length = batchLength(mm, va, k.mms.lastVa(), compareWriteBit);
-        return length > 1 && length == k.frames.pages(PteCodec.pfn(k.mms.pte(mm, va))) ? length : 0;
+        boolean coversFolio = length >= MIN_BATCH && length == k.frames.pages(PteCodec.pfn(k.mms.pte(mm, va)));
+        return coversFolio ? length : 0;
     }
 
     /**
@@ -381,10 +397,12 @@ public class Batch extends KernelPath {
         // k.pmd.mappings counts the references that mappings hold: one for each PTE or PMD.
         boolean hasExtraReference = busy || k.frames.refcount(pfn) != k.pmd.mappings(pfn);
         if (hasExtraReference || k.frames.dirty(pfn)) {
-            // The folio is kept. If only some of its PTEs are dirty, the attempt leaves a trace:
-            if (!k.mms.isPmdMapped(mm, va) && dirtyPtes > 0 && dirtyPtes < length) {
+            // The folio is kept.
+            boolean isPartlyDirty = dirtyPtes > 0 && dirtyPtes < length;
+            if (!k.mms.isPmdMapped(mm, va) && isPartlyDirty) {
                 // Linux has cleared the batch before its test, and now restores every PTE as dirty.
-                k.mms.tables().setAll(mm, va, k.mms.tables().getAndClearAll(mm, va, length), length);
+                long dirtyFirstPte = k.mms.tables().getAndClearAll(mm, va, length);
+                k.mms.tables().setAll(mm, va, dirtyFirstPte, length);
             }
             k.frames.setLazyFree(pfn, false);
             return ResultCode.failed(Errno.EBUSY);

@@ -24,14 +24,29 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #install} maps the folio and releases the sources. {@link #abort} gives up instead.
  * </ol>
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number.
+ * <p>For example, a range of four addresses maps the pages p0, nothing, p2 and p3. A collapse into the frames 4 to 7
+ * copies p0 to p4, zeroes p5, and copies p2 and p3 to p6 and p7. Four PTEs then map the new folio.
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
+ *
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.pages}: the page allocator.
+ *   <li>{@code k.mapping}: helpers that build and install PTEs.
+ *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
+ *   <li>{@code k.pmd}: the code for huge pages that a PMD maps.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Collapse extends KernelPath {
     public Collapse(Core k) {
@@ -48,7 +63,7 @@ public class Collapse extends KernelPath {
      * @param busy whether to act as if another thread held a brief extra reference to a source page
      */
     public long collapse(int mm, @VpnNo int va, int order, @PfnNo int pfn, boolean busy) {
-        Rejection rejection = guard(mm, va, order, pfn);
+        Rejection rejection = collapseGuard(mm, va, order, pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -80,7 +95,7 @@ public class Collapse extends KernelPath {
      * Requires an aligned range in one readable, private VMA. At least one of its PTEs must be present, and the others
      * must be empty or map the zero page. No source may be locked, and the frames from {@code pfn} must be free.
      */
-    private @Nullable Rejection guard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
+    private @Nullable Rejection collapseGuard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
         Rejection rejection = k.guards.alignedRange(mm, va, order);
         if (rejection != null) {
             return rejection;
@@ -89,14 +104,14 @@ public class Collapse extends KernelPath {
             return Rejection.NOT_PERMITTED;
         }
         boolean anyPresent = false;
-        boolean locked = false;
+        boolean anyLocked = false;
         for (int i = 0; i < 1 << order; i++) {
             long pte = k.mms.pte(mm, Ids.vpn(va + i));
             if (PteCodec.isSwap(pte) || PteCodec.isMigration(pte)) {
                 return Rejection.NOT_PRESENT;
             }
             anyPresent |= PteCodec.isPresent(pte);
-            locked |= PteCodec.isPresent(pte) && k.frames.locked(PteCodec.pfn(pte));
+            anyLocked |= PteCodec.isPresent(pte) && k.frames.locked(PteCodec.pfn(pte));
         }
         if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
@@ -109,7 +124,7 @@ public class Collapse extends KernelPath {
         if (!anyPresent) {
             return Rejection.NOT_PRESENT;
         }
-        return locked ? Rejection.FOLIO_LOCKED : k.guards.canAllocate(pfn, order, /* tagged= */ false);
+        return anyLocked ? Rejection.FOLIO_LOCKED : k.guards.canAllocate(pfn, order, /* tagged= */ false);
     }
 
     /** The page mapped at {@code va}, or {@link Ids#NO_PFN}. */
@@ -121,8 +136,8 @@ public class Collapse extends KernelPath {
     /** {@code is_refcount_suitable}: whether the page has references other than mappings and the swap cache. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         // The swap cache holds one reference for each page. k.pmd.mappings counts one for each PTE or PMD of the folio.
-        int cache = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
-        return busy || k.frames.refcount(pfn) > k.pmd.mappings(pfn) + cache;
+        int swapCacheReferences = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
+        return busy || k.frames.refcount(pfn) > k.pmd.mappings(pfn) + swapCacheReferences;
     }
 
     // ---- copy
@@ -197,11 +212,9 @@ public class Collapse extends KernelPath {
                 k.frames.get(to);
             }
             // Map the new folio's page as exclusive and dirty, with the VMA's protection, in place of the old PTE.
-            k.mapping.mapNew(
-                    mm,
-                    Ids.vpn(at),
-                    PteCodec.present(
-                            Ids.pfn(to + at - first), VmaFlags.prot(vma), VmaFlags.mte(vma), /* dirty= */ true));
+            @PfnNo int newPage = Ids.pfn(to + at - first);
+            long newPte = PteCodec.present(newPage, VmaFlags.prot(vma), VmaFlags.mte(vma), /* dirty= */ true);
+            k.mapping.mapNew(mm, Ids.vpn(at), newPte);
             if (PteCodec.isPresent(old)) {
                 // folio_remove_rmap_pte, free_swap_cache and folio_put.
                 k.release.unmap(PteCodec.pfn(old));

@@ -20,17 +20,34 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code SwapIn.lookup}, which records its address and slot in {@code k.calls}. {@link #read} then reads the aligned
  * group of slots around that slot into a new folio, and {@link #map} maps the folio.
  *
+ * <p>For example, a fault at address 6 finds a swap entry for slot 10, and reads a folio of order 2. The aligned group
+ * is the slots 8 to 11, so the faulting page has the index 2 in the folio. The folio is mapped at the addresses 4 to 7,
+ * provided that their PTEs are still swap entries for the slots 8 to 11.
+ *
  * <p>With <em>swap cache bypass</em> the folio never enters the swap cache. The fault only sets {@code SWAP_HAS_CACHE}
  * on the slots, which <em>claims</em> them, so that nobody else reads or frees them.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
+ *   <li>{@code k.swap}: the swap slots and the swap cache.
+ *   <li>{@code k.cache}: the page cache of the model's one shmem file.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.pages}: the page allocator.
+ *   <li>{@code k.mapping}: helpers that build and install PTEs.
+ *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ *   <li>{@code k.geometry}: the sizes of the machine.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class LargeSwapIn extends KernelPath {
     /** The ordinary swap-in path, for one page. */
@@ -65,22 +82,23 @@ public class LargeSwapIn extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
+        int pages = 1 << order;
         @SlotNo int slot = k.calls.slot(mm);
         int indexInFolio = indexInFolio(slot, order);
-        @SlotNo int first = Ids.slot(slot - indexInFolio);
+        @SlotNo int firstSlot = Ids.slot(slot - indexInFolio);
         k.pages.alloc(pfn, order, /* zero= */ false, swapIn.tagged(mm));
         if (bypass) {
-            claim(first, 1 << order);
+            claim(firstSlot, pages);
         } else {
-            k.release.addToSwapCache(pfn, first);
+            k.release.addToSwapCache(pfn, firstSlot);
         }
-        for (int i = 0; i < 1 << order; i++) {
-            k.frames.setData(Ids.pfn(pfn + i), k.swap.data(Ids.slot(first + i)));
+        for (int i = 0; i < pages; i++) {
+            k.frames.setData(Ids.pfn(pfn + i), k.swap.data(Ids.slot(firstSlot + i)));
             // Tell the arch hooks that the slot was read and, without bypass, which page of the swap cache has its
             // data.
-            k.arch.swapSlotRead(Ids.slot(first + i));
+            k.arch.swapSlotRead(Ids.slot(firstSlot + i));
             if (!bypass) {
-                k.arch.swapCacheRead(Ids.slot(first + i), Ids.pfn(pfn + i));
+                k.arch.swapCacheRead(Ids.slot(firstSlot + i), Ids.pfn(pfn + i));
             }
         }
         // Record the faulting page in the call in progress, for map().
@@ -105,12 +123,13 @@ public class LargeSwapIn extends KernelPath {
             return Rejection.FILE_BACKED;
         }
         // The address at which the folio's first page would be mapped. It is negative if the folio does not fit.
-        int first = va - indexInFolio(k.calls.slot(mm), order);
-        if (first < 0 || !Geometry.aligned(first, order, k.geometry.vas())) {
+        int firstVa = va - indexInFolio(k.calls.slot(mm), order);
+        if (firstVa < 0 || !Geometry.aligned(firstVa, order, k.geometry.vas())) {
             return Rejection.NOT_ALIGNED;
         }
-        for (int i = 0; i < 1 << order; i++) {
-            if (k.mms.vma(mm, Ids.vpn(first + i)) != vma) {
+        int pages = 1 << order;
+        for (int i = 0; i < pages; i++) {
+            if (k.mms.vma(mm, Ids.vpn(firstVa + i)) != vma) {
                 return Rejection.SPANS_VMAS;
             }
         }
@@ -121,7 +140,8 @@ public class LargeSwapIn extends KernelPath {
     private @Nullable Rejection slotsGuard(int mm, int order, boolean bypass) {
         @SlotNo int slot = k.calls.slot(mm);
         int first = slot - indexInFolio(slot, order);
-        for (int i = 0; i < 1 << order; i++) {
+        int pages = 1 << order;
+        for (int i = 0; i < pages; i++) {
             // The group reaches beyond the last slot that exists.
             if (first + i >= k.geometry.slots()) {
                 return Rejection.SLOT_UNUSED;
@@ -171,12 +191,15 @@ public class LargeSwapIn extends KernelPath {
         @PfnNo int head = k.frames.head(pfn);
         int pages = k.frames.pages(pfn);
         int indexInFolio = pfn - head;
+        // The address and the slot of the folio's first page.
+        int firstVa = va - indexInFolio;
+        int firstSlot = slot - indexInFolio;
         // A folio in the swap cache may have been removed from it meanwhile. A folio that bypassed it cannot change.
         boolean folioHoldsSlot = bypass || k.frames.slot(pfn) == slot;
-        if (folioHoldsSlot && ptesSame(mm, va - indexInFolio, slot - indexInFolio, pages)) {
+        if (folioHoldsSlot && ptesSame(mm, firstVa, firstSlot, pages)) {
             // Nothing has changed: map the whole folio.
             k.calls.end(mm);
-            mapFolio(mm, Ids.vpn(va - indexInFolio), Ids.slot(slot - indexInFolio), head, bypass, writable);
+            mapFolio(mm, Ids.vpn(firstVa), Ids.slot(firstSlot), head, bypass, writable);
             return ResultCode.OK;
         }
         if (bypass) {
@@ -184,7 +207,7 @@ public class LargeSwapIn extends KernelPath {
             // Free the folio, and let the fault start again.
             k.calls.end(mm);
             k.release.put(pfn);
-            unclaim(Ids.slot(slot - indexInFolio), pages);
+            unclaim(Ids.slot(firstSlot), pages);
             return ResultCode.failed(Errno.EAGAIN);
         }
         if (!folioHoldsSlot || !swapIn.pteSame(mm, va, slot) || inUse(pfn)) {
@@ -234,7 +257,8 @@ public class LargeSwapIn extends KernelPath {
         for (int i = 0; i < pages; i++) {
             @VpnNo int va = Ids.vpn(first + i);
             boolean exclusive = PteCodec.isSwap(pte) && PteCodec.swapExclusive(pte);
-            if (k.mms.pte(mm, va) != k.swap.entry(Ids.slot(slot + i), exclusive) || k.mms.vma(mm, va) != vma) {
+            boolean isExpectedEntry = k.mms.pte(mm, va) == k.swap.entry(Ids.slot(slot + i), exclusive);
+            if (!isExpectedEntry || k.mms.vma(mm, va) != vma) {
                 return false;
             }
         }

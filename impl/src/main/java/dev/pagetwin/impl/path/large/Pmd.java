@@ -22,17 +22,30 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The model has no PMD level. It stores a PMD mapping as one PTE value for each page, and marks the range as
  * PMD-mapped. The mapping adds 1 to the mapcount of each page, but holds only one reference to the folio.
  *
+ * <p>For example, a THP of 4 pages has the refcount 1 after {@link #fault}, and each of its pages has the mapcount 1.
+ * After {@link #split}, four PTEs map it: the refcount is 4, and the mapcounts are still 1.
+ *
  * <p>The steps are {@link #fault}, {@link #split}, {@link #unmap}, {@link #remap} and {@link #reuse}. The methods
- * marked {@code @Override} are no steps: zap, fork, mprotect and mremap call them when they meet a PMD.
+ * marked {@code @Override} are not steps: zap, fork, mprotect and mremap call them when they meet a PMD.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.pages}: the page allocator.
+ *   <li>{@code k.mapping}: helpers that build and install PTEs.
+ *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ *   <li>{@code k.geometry}: the sizes of the machine.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Pmd extends KernelPath implements PmdMappings {
     public Pmd(Core k) {
@@ -46,6 +59,11 @@ public class Pmd extends KernelPath implements PmdMappings {
         }
         boolean isPmdStart = k.mms.isPmdMapped(mm, va) && k.mms.pmdStart(va) == va;
         return isPmdStart ? null : Rejection.NOT_PMD_MAPPED;
+    }
+
+    /** Whether the page that is mapped at the address is exclusive and pinned, so that it must stay mapped there. */
+    private boolean isExclusiveAndPinned(int mm, @VpnNo int va) {
+        return k.mapping.staysExclusive(PteCodec.pfn(k.mms.pte(mm, va)));
     }
 
     /** The number of pages in a THP. */
@@ -140,9 +158,8 @@ public class Pmd extends KernelPath implements PmdMappings {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        // staysExclusive means that the page is exclusive and pinned. A pinned page must stay mapped, so its PMD is
-        // split into present PTEs even with freeze.
-        if (freeze && !k.mapping.staysExclusive(PteCodec.pfn(k.mms.pte(mm, va)))) {
+        // A pinned page must stay mapped, so its PMD is split into present PTEs even with freeze.
+        if (freeze && !isExclusiveAndPinned(mm, va)) {
             installMigrationEntry(mm, va);
         }
         splitPmd(mm, va);
@@ -292,13 +309,15 @@ public class Pmd extends KernelPath implements PmdMappings {
         }
         long shared = shared(pte);
         k.mms.setPmd(mm, va, shared);
-        k.mms.setPmd(child, va, PteCodec.isPresent(shared) ? PteCodec.mkYoung(shared) : shared);
+        long childPmd = PteCodec.isPresent(shared) ? PteCodec.mkYoung(shared) : shared;
+        k.mms.setPmd(child, va, childPmd);
         for (int i = 0; i < pages; i++) {
             k.arch.copyPte(mm, child, Ids.vpn(va + i), PteCodec.ofPmd(shared, i));
         }
         return true;
     }
 
+    /** Clears {@code PageAnonExclusive} on each page, for a fork. */
     protected void clearExclusive(@PfnNo int pfn, int pages) {
         setExclusive(pfn, pages, false);
     }
@@ -332,8 +351,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        // The folio is exclusive and pinned.
-        if (k.mapping.staysExclusive(PteCodec.pfn(k.mms.pte(mm, va)))) {
+        if (isExclusiveAndPinned(mm, va)) {
             return ResultCode.failed(Errno.EBUSY);
         }
         installMigrationEntry(mm, va);
@@ -412,7 +430,8 @@ public class Pmd extends KernelPath implements PmdMappings {
 
     /** The PMD to install: with the VMA's protection, and writable only if the migration entry was. */
     protected long remapped(long entry, @PfnNo int pfn, byte vma) {
-        Prot prot = VmaFlags.prot(vma).min(PteCodec.migrationWritable(entry) ? Prot.RW : Prot.RO);
+        Prot allowedByEntry = PteCodec.migrationWritable(entry) ? Prot.RW : Prot.RO;
+        Prot prot = VmaFlags.prot(vma).min(allowedByEntry);
         return PteCodec.present(pfn, prot, VmaFlags.mte(vma), PteCodec.migrationDirty(entry));
     }
 
@@ -479,6 +498,7 @@ public class Pmd extends KernelPath implements PmdMappings {
     protected boolean hasSingleOwner(@PfnNo int pfn) {
         boolean cached = k.frames.inSwapCache(pfn);
         int swapCacheReferences = cached ? pmdPages() : 0;
-        return k.frames.refcount(pfn) == 1 + swapCacheReferences && (!cached || k.release.canFreeSwap(pfn));
+        boolean hasNoOtherReference = k.frames.refcount(pfn) == 1 + swapCacheReferences;
+        return hasNoOtherReference && (!cached || k.release.canFreeSwap(pfn));
     }
 }

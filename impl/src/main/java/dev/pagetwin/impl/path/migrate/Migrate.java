@@ -31,15 +31,39 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #finish} unlocks both folios.
  * </ol>
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number. {@code k.cache} is the page cache of the model's one
- * shmem file.
+ * <p>For example, a page p0 that one PTE maps migrates to p1:
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <pre>
+ * after     the PTE                  refcount of p0  refcount of p1
+ * isolate   maps p0                  2               free
+ * unmap     migration entry for p0   1               free
+ * copy      migration entry for p0   1               1
+ * move      migration entry for p0   1               1
+ * remap     maps p1                  1               2
+ * finish    maps p1                  free            1
+ * </pre>
+ *
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
+ *
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.cache}: the page cache of the model's one shmem file.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.pages}: the page allocator.
+ *   <li>{@code k.mapping}: helpers that build and install PTEs.
+ *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ *   <li>{@code k.tagAccess}: the services that the arch hooks call, such as allocating memory.
+ *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
+ *   <li>{@code k.geometry}: the sizes of the machine.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Migrate extends KernelPath {
     public Migrate(Core k) {
@@ -105,7 +129,8 @@ public class Migrate extends KernelPath {
         if (k.frames.writeback(pfn)) {
             return Rejection.UNDER_WRITEBACK;
         }
-        return k.frames.folioMapcount(pfn) == 0 && cacheReferences(pfn) == 0 ? Rejection.NOT_MAPPED : null;
+        boolean isUnmappedAndUncached = k.frames.folioMapcount(pfn) == 0 && cacheReferences(pfn) == 0;
+        return isUnmappedAndUncached ? Rejection.NOT_MAPPED : null;
     }
 
     // ---- unmap
@@ -143,7 +168,8 @@ public class Migrate extends KernelPath {
         }
         long cleared = k.mms.clearPte(mm, va);
         keepDirty(cleared, pfn);
-        k.mms.setPte(mm, va, PteCodec.migration(pfn, migrationType(pte, exclusive), PteCodec.isDirty(cleared)));
+        long migrationEntry = PteCodec.migration(pfn, migrationType(pte, exclusive), PteCodec.isDirty(cleared));
+        k.mms.setPte(mm, va, migrationEntry);
         k.frames.removeRmap(pfn);
         putMapping(pfn);
         return ResultCode.OK;
@@ -318,6 +344,7 @@ public class Migrate extends KernelPath {
         return busy || k.frames.refcount(pfn) != isolationReferences + cacheReferences(pfn);
     }
 
+    /** Moves the dirty flag from the source to the destination. */
     protected void moveDirty(@PfnNo int to, @PfnNo int from) {
         k.frames.setDirty(to, k.frames.dirty(from));
         k.frames.setDirty(from, false);
@@ -377,7 +404,8 @@ public class Migrate extends KernelPath {
         @PfnNo int pfn = migrationTarget(PteCodec.migrationPfn(entry));
         k.frames.get(pfn);
         // Set PageAnonExclusive again if the entry has recorded it. A shmem page is never exclusive.
-        k.mapping.prepareRemap(pfn, exclusive(entry) && !k.cache.holds(pfn));
+        boolean becomesExclusive = exclusive(entry) && !k.cache.holds(pfn);
+        k.mapping.prepareRemap(pfn, becomesExclusive);
         k.mapping.map(mm, va, remapped(entry, pfn, k.mms.vma(mm, va)));
         return ResultCode.OK;
     }

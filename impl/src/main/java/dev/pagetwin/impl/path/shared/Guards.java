@@ -20,6 +20,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * returns the reason to reject the step, or null if the precondition holds. That is so even where the name, such as
  * {@code canAllocate}, sounds like a boolean. No method has a side effect.
  *
+ * <p>A step typically begins like this:
+ *
+ * <pre>
+ * Rejection rejection = k.guards.canBeginFault(mm, va);
+ * if (rejection != null) {
+ *     return ResultCode.rejected(rejection);
+ * }
+ * </pre>
+ *
  * <p>The order of the tests within a method matters. The checker compares each result with that of the specification,
  * so where several reasons apply, both must give the same one.
  *
@@ -109,7 +118,8 @@ public final class Guards {
      * to its size, and all its pages must have the same, private VMA flags.
      */
     public @Nullable Rejection alignedRange(int mm, @VpnNo int va, int order) {
-        Rejection rejection = canBeginRangeCall(mm, va, 1 << order);
+        int pages = 1 << order;
+        Rejection rejection = canBeginRangeCall(mm, va, pages);
         if (rejection != null) {
             return rejection;
         }
@@ -119,7 +129,7 @@ public final class Guards {
         if (VmaFlags.shared(k.mms.vma(mm, va))) {
             return Rejection.FILE_BACKED;
         }
-        for (int i = 1; i < 1 << order; i++) {
+        for (int i = 1; i < pages; i++) {
             if (k.mms.vma(mm, Ids.vpn(va + i)) != k.mms.vma(mm, va)) {
                 return Rejection.SPANS_VMAS;
             }
@@ -149,7 +159,8 @@ public final class Guards {
         if (!VmaFlags.prot(k.mms.vma(mm, va)).writable()) {
             return Rejection.NOT_PERMITTED;
         }
-        for (int i = 0; i < 1 << order; i++) {
+        int pages = 1 << order;
+        for (int i = 0; i < pages; i++) {
             if (k.mms.pte(mm, Ids.vpn(va + i)) != PteCodec.NONE) {
                 return Rejection.POPULATED;
             }
@@ -209,17 +220,18 @@ public final class Guards {
         if (!Geometry.aligned(pfn, order, k.geometry.frames())) {
             return Rejection.NOT_ALIGNED;
         }
-        for (int i = 0; tagged && i < 1 << order; i++) {
+        int pages = 1 << order;
+        for (int i = 0; tagged && i < pages; i++) {
             if (!k.pages.allowsTaggedAlloc(Ids.pfn(pfn + i))) {
                 return Rejection.NOT_TAGGABLE;
             }
         }
-        for (int i = 0; i < 1 << order; i++) {
+        for (int i = 0; i < pages; i++) {
             if (!k.frames.isFree(Ids.pfn(pfn + i))) {
                 return Rejection.PAGE_IN_USE;
             }
         }
-        for (int i = 0; i < 1 << order; i++) {
+        for (int i = 0; i < pages; i++) {
             // A frame of tag storage counts as free even while it holds tags or is being reserved for tags, but it
             // cannot be allocated then.
             if (k.pages.unavailableForData(Ids.pfn(pfn + i))) {
@@ -237,7 +249,8 @@ public final class Guards {
         if (!Geometry.aligned(slot, order, k.geometry.slots())) {
             return Rejection.NOT_ALIGNED;
         }
-        for (int i = 0; i < 1 << order; i++) {
+        int pages = 1 << order;
+        for (int i = 0; i < pages; i++) {
             if (!k.swap.isFree(Ids.slot(slot + i))) {
                 return Rejection.SLOT_IN_USE;
             }
@@ -261,9 +274,8 @@ public final class Guards {
         if (rejection != null) {
             return rejection;
         }
-        return slot != Ids.NO_SLOT && higherPriorityHasRoom(slot, order)
-                ? Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM
-                : null;
+        boolean skipsBetterDevice = slot != Ids.NO_SLOT && higherPriorityHasRoom(slot, order);
+        return skipsBetterDevice ? Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM : null;
     }
 
     /** Whether an enabled device of higher priority than the slot's has free slots for a folio of this order. */
@@ -271,9 +283,8 @@ public final class Guards {
         // A device with a lower number has a higher priority.
         int ownDevice = k.geometry.swapDeviceOf(slot);
         for (int device = 0; device < ownDevice; device++) {
-            if (k.swap.deviceState(device) == SwapDeviceState.ON
-                    && !k.swap.full(device)
-                    && deviceHasRoom(device, order)) {
+            boolean isOn = k.swap.deviceState(device) == SwapDeviceState.ON;
+            if (isOn && !k.swap.full(device) && deviceHasRoom(device, order)) {
                 return true;
             }
         }
@@ -319,7 +330,8 @@ public final class Guards {
             return Rejection.PTE_LOCKED;
         }
         Prot prot = PteCodec.prot(pte);
-        return (write ? prot.writable() : prot.readable()) ? null : Rejection.NOT_ACCESSIBLE;
+        boolean isPermitted = write ? prot.writable() : prot.readable();
+        return isPermitted ? null : Rejection.NOT_ACCESSIBLE;
     }
 
     /** Requires {@link #canAccess} and a tagged PTE. */

@@ -16,6 +16,10 @@ import dev.pagetwin.spec.id.VpnNo;
  * <p>A slot is in use while it has a <em>swap count</em>, which counts its swap entries, or {@code SWAP_HAS_CACHE}. An
  * unused slot may wait in the <em>swap slot cache</em> before it is freed. Despite the similar name that is not the
  * swap cache: it holds no pages.
+ *
+ * <p>For example, the last process that maps a page in the swap cache exits. {@link #unmap} removes the mapping. No
+ * swap entry refers to the slot, so {@link #freeSwapCache} takes the page out of the swap cache, which releases the
+ * slot and drops the cache's reference. {@link #put} then drops the PTE's reference, and frees the page.
  */
 public class Release extends KernelPath {
     public Release(Core k) {

@@ -38,10 +38,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       a <em>stale view</em>: {@link #tagged} tells it that the page is untagged, although the other task has tagged
  *       the page. Each method that takes a lock or writes ends that view, by calling {@code staleFlags.end()}.
  * </ul>
+ *
+ * <p>For example, the hook that runs before a page is written to swap may call {@link #tagged}, take a buffer from
+ * {@link #allocateTagStorage}, and fill it with {@link #readTags}. If no later hook passes that buffer to
+ * {@link #freeTagStorage}, {@link #leakedTags} reports it.
  */
 public final class TagAccess implements ArchEnv {
     /** The garbage with which a new buffer is filled, so that reading it before writing it gives wrong tags. */
-    private static final byte STALE = 0x5a;
+    private static final byte UNINITIALISED_BYTE = 0x5a;
 
     private final Geometry geometry;
     private final Frames frames;
@@ -71,7 +75,7 @@ public final class TagAccess implements ArchEnv {
      * Tests whether the design has lost its last reference to any of the given buffers. Null until
      * {@link #findLostBuffersBy} sets it.
      */
-    private @Nullable Predicate<Set<byte[]>> anyLost;
+    private @Nullable Predicate<Set<byte[]>> lostBufferTest;
 
     /** Which allocations of the running hook are made to fail. Null while allocations are forbidden. */
     private @Nullable FailNth injectedFailures;
@@ -262,7 +266,7 @@ public final class TagAccess implements ArchEnv {
             return null;
         }
         byte[] buffer = new byte[geometry.tagBytes()];
-        Arrays.fill(buffer, STALE);
+        Arrays.fill(buffer, UNINITIALISED_BYTE);
         liveBuffers.add(buffer);
         return buffer;
     }
@@ -281,7 +285,7 @@ public final class TagAccess implements ArchEnv {
 
     /** Passes a message to {@code report} if the design has leaked a tag buffer. */
     public void leakedTags(Consumer<String> report) {
-        if (hasLostLiveBuffer() || (leakedBuffers > 0 && !anyNonPresent())) {
+        if (hasLostLiveBuffer() || hasLeakedBeforeSnapshot()) {
             report.accept("a tag buffer that was never freed");
         }
     }
@@ -294,12 +298,17 @@ public final class TagAccess implements ArchEnv {
         if (liveBuffers.isEmpty()) {
             return false;
         }
-        return anyLost == null ? !anyNonPresent() : anyLost.test(liveBuffers);
+        return lostBufferTest == null ? !anyNonPresent() : lostBufferTest.test(liveBuffers);
+    }
+
+    /** Whether a buffer had leaked when the current snapshot was saved, and no page can need saved tags now. */
+    private boolean hasLeakedBeforeSnapshot() {
+        return leakedBuffers > 0 && !anyNonPresent();
     }
 
     /** Sets the test of whether the design has lost any of the allocated buffers. */
     public void findLostBuffersBy(Predicate<Set<byte[]>> test) {
-        anyLost = test;
+        lostBufferTest = test;
     }
 
     /** Whether the buffer is from {@link #allocateTagStorage}, and not freed yet. */

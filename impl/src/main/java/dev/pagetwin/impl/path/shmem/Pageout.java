@@ -20,15 +20,25 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * of its PTEs. A page that was never written is freed by {@link #drop}. {@link #writepage} moves any other page to the
  * swap cache, and {@link Reclaim} then writes it out. {@link #putback} unlocks the page early, after any step.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number. {@code k.cache} is the page cache of the model's one
- * shmem file.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.swap}: the swap slots and the swap cache.
+ *   <li>{@code k.cache}: the page cache of the model's one shmem file.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ *   <li>{@code k.tagAccess}: the services that the arch hooks call, such as allocating memory.
+ *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Pageout extends KernelPath {
     /**
@@ -115,10 +125,10 @@ public class Pageout extends KernelPath {
      * without a slot, or ENOMEM if saving tags fails.
      *
      * @param slot the slot to allocate, or {@link Ids#NO_SLOT} to make that allocation fail
-     * @param tagalloc which of the arch hook's memory allocations are made to fail
+     * @param failingAllocations which of the arch hook's memory allocations are made to fail
      */
-    public long writepage(@PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
-        Rejection rejection = writepageGuard(pfn, slot, tagalloc);
+    public long writepage(@PfnNo int pfn, @SlotNo int slot, FailNth failingAllocations) {
+        Rejection rejection = writepageGuard(pfn, slot, failingAllocations);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -126,11 +136,11 @@ public class Pageout extends KernelPath {
             k.release.unlock(pfn);
             return ResultCode.failed(Errno.ENOSPC);
         }
-        int off = k.cache.offset(pfn);
+        int fileOffset = k.cache.offset(pfn);
         // A shmem PTE is cleared without a swap entry. So an architecture that normally saves tags at unmap must save
         // them here instead. Its hook may allocate only between beginAllocations and endAllocations.
-        k.tagAccess.beginAllocations(tagalloc);
-        boolean saved = k.arch.shmemWritepage(off, slot, pfn);
+        k.tagAccess.beginAllocations(failingAllocations);
+        boolean saved = k.arch.shmemWritepage(fileOffset, slot, pfn);
         k.tagAccess.endAllocations();
         if (!saved) {
             k.release.unlock(pfn);
@@ -143,7 +153,7 @@ public class Pageout extends KernelPath {
         return ResultCode.OK;
     }
 
-    private @Nullable Rejection writepageGuard(@PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
+    private @Nullable Rejection writepageGuard(@PfnNo int pfn, @SlotNo int slot, FailNth failingAllocations) {
         Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
             return rejection;
@@ -160,7 +170,7 @@ public class Pageout extends KernelPath {
         }
         boolean savesTags = slot != Ids.NO_SLOT && k.arch.savesAtUnmap() && k.storage.tagged(pfn);
         // An allocation failure can be injected only into a step that allocates.
-        return tagalloc.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
+        return failingAllocations.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }
 
     protected @Nullable Rejection canAllocSlot(@SlotNo int slot) {

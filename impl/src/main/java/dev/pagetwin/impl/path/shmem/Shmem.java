@@ -25,15 +25,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the swap cache, {@code SwapIn.read} reads the slot after a miss, and {@link #swapIn} moves the page from the swap
  * cache to the page cache.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number. {@code k.cache} is the file's page cache, and
- * {@code k.calls} holds a swap fault between its steps.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
+ *   <li>{@code k.swap}: the swap slots and the swap cache.
+ *   <li>{@code k.cache}: the page cache of the model's one shmem file.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.pages}: the page allocator.
+ *   <li>{@code k.mapping}: helpers that build and install PTEs.
+ *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Shmem extends KernelPath {
     public Shmem(Core k) {
@@ -192,9 +203,9 @@ public class Shmem extends KernelPath {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
-        // There must be a swap fault in a shared VMA. A private VMA has the file offset -1, and SwapIn.map ends its
-        // faults.
-        if (!k.calls.is(mm, CallKind.SWAPPING_IN) || k.mms.offset(mm, k.calls.va(mm)) < 0) {
+        // A private VMA has the file offset -1, and SwapIn.map ends its faults.
+        boolean isSwapFaultInSharedVma = k.calls.is(mm, CallKind.SWAPPING_IN) && k.mms.offset(mm, k.calls.va(mm)) >= 0;
+        if (!isSwapFaultInSharedVma) {
             return Rejection.NO_SUCH_CALL;
         }
         return requireIdlePage(k.calls.page(mm));

@@ -17,14 +17,25 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>lazyfree</em>. Reclaim may later {@link #discard} it without writing it to swap, unless a store has dirtied it
  * again.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.swap}: the swap slots and the swap cache.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
+ *   <li>{@code k.zap}: the code that clears PTEs and releases their pages.
+ *   <li>{@code k.pmd}: the code for huge pages that a PMD maps.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ *   <li>{@code k.geometry}: the sizes of the machine.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class LazyFree extends KernelPath {
     public LazyFree(Core k) {
@@ -73,11 +84,16 @@ public class LazyFree extends KernelPath {
         // Linux locks the page only to remove it from the swap cache or to clear its dirty flag. It does not wait for
         // the lock.
         boolean needsLock = cached || k.frames.dirty(pfn);
-        return !k.frames.large(pfn)
-                && !isKsm(pfn)
-                && (mappedOnce(pfn) || sparesOtherProcesses(mm, pfn))
-                && !(needsLock && k.frames.locked(pfn))
-                && (!cached || k.release.canFreeSwap(pfn));
+        if (k.frames.large(pfn) || isKsm(pfn)) {
+            return false;
+        }
+        if (!mappedOnce(pfn) && !sparesOtherProcesses(mm, pfn)) {
+            return false;
+        }
+        if (needsLock && k.frames.locked(pfn)) {
+            return false;
+        }
+        return !cached || k.release.canFreeSwap(pfn);
     }
 
     /** {@code PageKsm}. A KSM page must keep its content, since KSM may map it into another process at any time. */
@@ -156,7 +172,8 @@ public class LazyFree extends KernelPath {
             if (k.frames.large(pfn)) {
                 // Linux clears the PTE before these tests, and then restores it. Only for a large folio does that leave
                 // a trace: it breaks up a contpte block, a group of PTEs that share one TLB entry.
-                k.mms.setPte(mm, va, k.mms.clearPte(mm, va));
+                long restored = k.mms.clearPte(mm, va);
+                k.mms.setPte(mm, va, restored);
             }
             k.frames.setLazyFree(pfn, false);
             return ResultCode.failed(Errno.EBUSY);

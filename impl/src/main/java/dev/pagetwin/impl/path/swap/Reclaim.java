@@ -31,14 +31,37 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * architecture must save them elsewhere. It does that either in {@link #unmap} or in {@link #writeback}, as
  * {@code k.arch.savesAtUnmap()} tells.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number.
+ * <p>For example, a page that one PTE maps is swapped out to a synchronous device:
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <pre>
+ * after       the PTE        refcount  the page                        swap count of the slot
+ * addToSwap   maps the page  3         locked, dirty, in swap cache    0
+ * unmap       swap entry     2         locked, dirty, in swap cache    1
+ * writeback   swap entry     2         locked, clean, in swap cache    1
+ * drop        swap entry     0         free                            1
+ * </pre>
+ *
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
+ *
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.swap}: the swap slots and the swap cache.
+ *   <li>{@code k.cache}: the page cache of the model's one shmem file.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.mapping}: helpers that build and install PTEs.
+ *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ *   <li>{@code k.tagAccess}: the services that the arch hooks call, such as allocating memory.
+ *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
+ *   <li>{@code k.tuning}: the kernel's options.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Reclaim extends KernelPath {
     public Reclaim(Core k) {
@@ -50,7 +73,7 @@ public class Reclaim extends KernelPath {
     }
 
     /** Isolates the folio: takes a reference and the folio lock. */
-    private void lock(@PfnNo int pfn) {
+    private void lockAndTakeReference(@PfnNo int pfn) {
         k.frames.get(pfn);
         k.frames.setLock(pfn, FolioLock.RECLAIM);
     }
@@ -72,7 +95,7 @@ public class Reclaim extends KernelPath {
         if (slot == Ids.NO_SLOT) {
             return ResultCode.failed(Errno.ENOSPC);
         }
-        lock(pfn);
+        lockAndTakeReference(pfn);
         k.release.addToSwapCache(pfn, slot);
         k.frames.setDirty(pfn, true);
         return ResultCode.OK;
@@ -119,7 +142,7 @@ public class Reclaim extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        lock(pfn);
+        lockAndTakeReference(pfn);
         return ResultCode.OK;
     }
 
@@ -241,7 +264,8 @@ public class Reclaim extends KernelPath {
 
     /** Replaces the PTE with the swap entry {@code nonPresent}, and drops its mapping and its reference. */
     protected void unmapPte(int mm, @VpnNo int va, @PfnNo int pfn, long nonPresent) {
-        keepDirty(k.mms.clearPte(mm, va), pfn);
+        long cleared = k.mms.clearPte(mm, va);
+        keepDirty(cleared, pfn);
         k.mms.setPte(mm, va, nonPresent);
         k.frames.removeRmap(pfn);
         k.release.put(pfn);
@@ -393,8 +417,10 @@ public class Reclaim extends KernelPath {
 
     /** Whether the folio's references are anything but exactly those of the swap cache and the isolation. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
-        // Isolation holds one reference, and the swap cache holds one for each page.
-        return busy || !k.frames.inSwapCache(pfn) || k.frames.refcount(pfn) != 1 + k.frames.pages(pfn);
+        int isolationReferences = 1;
+        int swapCacheReferences = k.frames.pages(pfn);
+        int expectedReferences = isolationReferences + swapCacheReferences;
+        return busy || !k.frames.inSwapCache(pfn) || k.frames.refcount(pfn) != expectedReferences;
     }
 
     /**

@@ -25,17 +25,33 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #map} restores the tags and installs the PTE, unless the PTE or the page has changed.
  * </ol>
  *
+ * <p>For example, parent and child fault on the same slot, and both lookups miss. The parent's {@link #read} puts the
+ * page in the swap cache. The child's read is now rejected, so the child takes {@link #retry}, and its next lookup
+ * finds the page.
+ *
  * <p>With <em>swap cache bypass</em> the page never enters the swap cache. Instead the fault <em>claims</em> the slot:
  * it sets {@code SWAP_HAS_CACHE}, so that no other thread reads or frees the slot.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
+ *   <li>{@code k.swap}: the swap slots and the swap cache.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.pages}: the page allocator.
+ *   <li>{@code k.mapping}: helpers that build and install PTEs.
+ *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ *   <li>{@code k.tuning}: the kernel's options.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class SwapIn extends KernelPath {
     public SwapIn(Core k) {
@@ -46,7 +62,7 @@ public class SwapIn extends KernelPath {
      * Whether the fault in progress is in a shared VMA. {@link #read} serves such a fault too, but the class
      * {@code Shmem} finishes it.
      */
-    private boolean shared(int mm) {
+    private boolean isFaultInSharedVma(int mm) {
         // Only a shared VMA has a file offset. A private VMA has -1.
         return k.mms.offset(mm, k.calls.va(mm)) >= 0;
     }
@@ -140,7 +156,7 @@ public class SwapIn extends KernelPath {
         if (rejection != null) {
             return rejection;
         }
-        if (bypass && (!bypassesSwapCache(slot) || shared(mm))) {
+        if (bypass && (!bypassesSwapCache(slot) || isFaultInSharedVma(mm))) {
             return Rejection.NO_BYPASS;
         }
         return k.guards.canAllocate(pfn, tagged(mm));
@@ -159,7 +175,7 @@ public class SwapIn extends KernelPath {
         if (rejection != null) {
             return rejection;
         }
-        if (shared(mm)) {
+        if (isFaultInSharedVma(mm)) {
             return Rejection.NO_SUCH_CALL;
         }
         @PfnNo int pfn = k.calls.page(mm);
@@ -202,8 +218,9 @@ public class SwapIn extends KernelPath {
         boolean bypass = k.calls.bypass(mm);
         k.calls.end(mm);
         if (folioUnchanged(pfn, slot, bypass) && pteSame(mm, va, slot)) {
+            boolean isExclusive = exclusive(k.mms.pte(mm, va), bypass);
             // Set PageAnonExclusive again if the page is exclusive.
-            k.mapping.prepareRemap(pfn, exclusive(k.mms.pte(mm, va), bypass));
+            k.mapping.prepareRemap(pfn, isExclusive);
             mapPage(mm, va, slot, pfn, bypass, writable);
             return ResultCode.OK;
         }

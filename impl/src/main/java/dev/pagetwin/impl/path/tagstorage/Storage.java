@@ -30,17 +30,29 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #map} makes the PTE accessible.
  * </ol>
  *
+ * <p>For example, mprotect turns on tagging for a page p1, whose block p8 is lent out and holds another process's data.
+ * The first access to p1 faults, and {@link #reserve} begins. {@link #claim} is rejected until other steps have
+ * migrated the data out of p8. Then it succeeds, and {@link #map} lets the access go on.
+ *
  * <p>A page that can never get tag storage is migrated instead, by {@link #evacuate}.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number. {@code k.storage} keeps track of the blocks, and
- * {@code k.calls} holds the fault in progress between its steps.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.mapping}: helpers that build and install PTEs.
+ *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
+ *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Storage extends KernelPath {
     /** Reservation failure: the tag storage block contains an unmovable page. */
@@ -115,9 +127,9 @@ public class Storage extends KernelPath {
         k.frames.get(pfn);
         // Keep new data out of all the folio's blocks. Unlike the step claim(), this takes no block yet.
         k.storage.claim(pfn);
-        // Record the fault with the folio's first block, which nextBlock returns for NO_PFN. Having this call in
-        // progress is what holds the mutex. allocating is false, because the folio exists already.
-        k.calls.reserve(mm, va, pfn, k.storage.nextBlock(pfn, Ids.NO_PFN), /* allocating= */ false);
+        @PfnNo int firstBlock = k.storage.nextBlock(pfn, /* after= */ Ids.NO_PFN);
+        // The mutex has no variable of its own: it is held for as long as this call is in progress.
+        k.calls.reserve(mm, va, pfn, firstBlock, /* allocating= */ false);
         return ResultCode.OK;
     }
 
@@ -150,7 +162,8 @@ public class Storage extends KernelPath {
         // A locked folio must wait, with one exception: a migration has allocated its destination, but has copied
         // nothing yet (awaitsCopy). The model has locked the folio by then, but Linux locks it only after that
         // allocation, so in Linux the fault can still run.
-        return k.frames.locked(pfn) && !k.frames.awaitsCopy(pfn) ? Rejection.FOLIO_LOCKED : null;
+        boolean mustWaitForLock = k.frames.locked(pfn) && !k.frames.awaitsCopy(pfn);
+        return mustWaitForLock ? Rejection.FOLIO_LOCKED : null;
     }
 
     /** Whether another fault holds the tag storage mutex, which it does for as long as it is reserving. */
@@ -220,17 +233,18 @@ public class Storage extends KernelPath {
             return ResultCode.failed(Errno.EAGAIN);
         }
         abort(pfn, why);
+        Errno errno = why == SIGNAL ? Errno.EINTR : Errno.ENOMEM;
         boolean allocating = k.calls.allocating(mm);
         k.calls.end(mm);
         if (allocating) {
             freeNewFolio(pfn);
-            return ResultCode.failed(why == SIGNAL ? Errno.EINTR : Errno.ENOMEM);
+            return ResultCode.failed(errno);
         }
         // If the fault's reference is the last, the folio is freed, and nothing is left to migrate.
         boolean hasOtherReferences = k.frames.refcount(pfn) > 1;
         k.release.put(pfn);
         if (why != BUSY) {
-            return ResultCode.failed(why == SIGNAL ? Errno.EINTR : Errno.ENOMEM);
+            return ResultCode.failed(errno);
         }
         return hasOtherReferences ? isolateForMigration(pfn) : ResultCode.failed(Errno.EAGAIN);
     }

@@ -21,14 +21,28 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * steps, because no lock keeps another address space that shares the page from doing the same: {@link #clearTags}
  * zeroes the tags, and {@link #changePte} marks them valid.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number.
+ * <p>For example, turning on tagging for two present, untagged pages takes five steps: {@code mprotect}, and then
+ * {@code clearTags} and {@code changePte} for each page. If the pages are tagged already, it takes three.
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
+ *
+ * <ul>
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.mapping}: helpers that build and install PTEs.
+ *   <li>{@code k.pmd}: the code for huge pages that a PMD maps.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ *   <li>{@code k.tagAccess}: the services that the arch hooks call, such as allocating memory.
+ *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Mprotect extends KernelPath {
     public Mprotect(Core k) {
@@ -56,9 +70,9 @@ public class Mprotect extends KernelPath {
      * many pages that were.
      */
     private int changeVmaRun(int mm, @VpnNo int va, int maxPages, Prot prot, boolean mte) {
-        int n = k.mms.vmaRunLength(mm, va, maxPages);
-        k.mms.setVmas(mm, va, n, changed(k.mms.vma(mm, va), prot, mte));
-        return n;
+        int runLength = k.mms.vmaRunLength(mm, va, maxPages);
+        k.mms.setVmas(mm, va, runLength, changed(k.mms.vma(mm, va), prot, mte));
+        return runLength;
     }
 
     /** The new flags of a VMA. Once {@code VM_MTE} is set, mprotect cannot clear it. */
@@ -91,7 +105,8 @@ public class Mprotect extends KernelPath {
 
     /** The PTE with the VMA's protection. */
     public long changed(long pte, byte vma) {
-        return changed(pte, vma, VmaFlags.shared(vma) || isExclusive(PteCodec.pfn(pte)));
+        boolean needsNoCopyOnWrite = VmaFlags.shared(vma) || isExclusive(PteCodec.pfn(pte));
+        return changed(pte, vma, /* writable= */ needsNoCopyOnWrite);
     }
 
     /** {@code can_change_private_pte_writable}: whether the page is exclusive and needs no write fault. */
@@ -202,7 +217,7 @@ public class Mprotect extends KernelPath {
         if (target != PteCodec.NONE) {
             // modify_prot_start_ptes takes the old PTE out. Hardware may have made it young or dirty since newPte read
             // it, so copy those bits.
-            old = k.mms.tables().modifyProtStart(mm, va, 1);
+            old = k.mms.tables().modifyProtStart(mm, va, /* count= */ 1);
             target = PteCodec.withFlagsOf(target, old);
         }
         // sawUntagged means that this call has tested PG_mte_tagged in an earlier step, and found it clear.
@@ -246,6 +261,6 @@ public class Mprotect extends KernelPath {
         long entry = k.mapping.withStorageCheck(pte);
         // Call the set_pte_at hook.
         k.mapping.syncTags(mm, va, entry);
-        k.mms.tables().modifyProtCommit(mm, va, old, entry, 1);
+        k.mms.tables().modifyProtCommit(mm, va, old, entry, /* count= */ 1);
     }
 }

@@ -28,16 +28,28 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Each {@link #movePte} moves one PTE or swap entry. When none is left, the old VMA is removed.
  * </ol>
  *
+ * <p>For example, {@code va} 0, {@code len} 4, {@code size} 3 and {@code to} 8 move the pages 0 to 2 to the addresses 8
+ * to 10. Page 3 is the truncated tail. It is unmapped first, and so is whatever was mapped at 8 to 10.
+ *
  * <p>If a page table cannot be allocated, the call rolls back: it moves the PTEs back in the same way.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
- * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
- * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
- * tags, which is under test. {@code va} is a virtual page number.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}), of which this class uses:
  *
- * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
- * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
- * subclass can override one with a deliberate bug, which the checker must then find.
+ * <ul>
+ *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
+ *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
+ *   <li>{@code k.guards}: preconditions that several steps share.
+ *   <li>{@code k.zap}: the code that clears PTEs and releases their pages.
+ *   <li>{@code k.pmd}: the code for huge pages that a PMD maps.
+ *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
+ *   <li>{@code k.geometry}: the sizes of the machine.
+ * </ul>
+ *
+ * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
+ * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Mremap extends KernelPath {
     public Mremap(Core k) {
@@ -51,7 +63,7 @@ public class Mremap extends KernelPath {
      * @param to the destination, or {@link Ids#NO_VPN} to resize in place
      */
     public long mremap(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
-        Rejection rejection = guard(mm, va, len, size, to);
+        Rejection rejection = mremapGuard(mm, va, len, size, to);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -68,13 +80,13 @@ public class Mremap extends KernelPath {
             k.zap.begin(mm, Ids.vpn(va + size), Ids.vpn(va + len - 1), ZapReason.MUNMAP);
         } else {
             // Grow in place: extend the VMA by size - len pages.
-            addVmas(mm, va + len, size - len, va, len);
+            addVmas(mm, va + len, size - len, /* template= */ va, /* distance= */ len);
         }
         return ResultCode.OK;
     }
 
     /** Checks the preconditions of {@link #mremap}. */
-    private @Nullable Rejection guard(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
+    private @Nullable Rejection mremapGuard(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
         Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
         if (rejection != null) {
             return rejection;
@@ -83,8 +95,8 @@ public class Mremap extends KernelPath {
         if (!k.guards.inRange(inPlace ? va : to, size)) {
             return Rejection.OUT_OF_RANGE;
         }
-        // The old and the new range must not overlap.
-        if (!inPlace && to < va + len && va < to + size) {
+        boolean rangesOverlap = !inPlace && to < va + len && va < to + size;
+        if (rangesOverlap) {
             return Rejection.OVERLAPS;
         }
         if (inPlace && size <= len) {
@@ -130,15 +142,15 @@ public class Mremap extends KernelPath {
 
     /** Splits PMD mappings that cross a range boundary or would be misaligned at the destination. */
     protected void splitHuge(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
-        @VpnNo int last = Ids.vpn(va + Math.min(len, size) - 1);
+        @VpnNo int lastKept = Ids.vpn(va + Math.min(len, size) - 1);
         // Split at the ends of the destination, of the old range, and of the part of the old range that is kept.
         k.pmd.splitAcross(mm, to, Ids.vpn(to + size - 1));
         k.pmd.splitAcross(mm, va, Ids.vpn(va + len - 1));
-        k.pmd.splitAcross(mm, va, last);
+        k.pmd.splitAcross(mm, va, lastKept);
         int pmdPages = 1 << k.geometry.order();
         // A PMD mapping can move whole only by a multiple of its size.
         boolean misaligned = ((to - va) & (pmdPages - 1)) != 0;
-        for (int at = va; at <= last && misaligned; at++) {
+        for (int at = va; at <= lastKept && misaligned; at++) {
             if (k.mms.isPmdMapped(mm, at)) {
                 k.pmd.splitPmd(mm, Ids.vpn(at));
             }
@@ -257,8 +269,10 @@ public class Mremap extends KernelPath {
     /** Starts to roll back a partial move, as a move in which source and destination have changed places. */
     protected void rollBack(int mm) {
         @VpnNo int from = k.calls.to(mm);
-        // Record the call again with the two addresses swapped and the two lengths swapped.
-        k.calls.move(mm, from, k.calls.size(mm), k.calls.va(mm), k.calls.len(mm), from, /* back= */ true);
+        int currentLen = k.calls.size(mm);
+        @VpnNo int originalVa = k.calls.va(mm);
+        int originalLen = k.calls.len(mm);
+        k.calls.move(mm, from, currentLen, originalVa, originalLen, /* next= */ from, /* back= */ true);
         proceed(mm, from);
     }
 
@@ -270,7 +284,8 @@ public class Mremap extends KernelPath {
         @VpnNo int from = k.calls.va(mm);
         int len = k.calls.len(mm);
         int size = k.calls.size(mm);
-        @VpnNo int next = nextToMove(mm, at, Ids.vpn(from + Math.min(len, size) - 1));
+        @VpnNo int lastToMove = Ids.vpn(from + Math.min(len, size) - 1);
+        @VpnNo int next = nextToMove(mm, at, lastToMove);
         if (next == Ids.NO_VPN) {
             removeVmas(mm, from, len);
             k.calls.end(mm);

@@ -17,6 +17,16 @@ import org.eclipse.collections.impl.set.mutable.primitive.LongHashSet;
  * <p>{@link #index} maps each key to a long that holds a <em>kind</em> in its low two bits, and a <em>position</em>
  * above them. The kind says where the record is, and what the position means.
  *
+ * <p>For example, with a limit of 2 records:
+ *
+ * <pre>
+ * after        in memory  in the file  kind of A
+ * put A, B     A B                     IN_MEMORY
+ * put C        B C        A            IN_FILE
+ * stage A      A B C      A            IN_BOTH
+ * unstage A    B C        A            IN_FILE
+ * </pre>
+ *
  * <p>A write error fails the save and loses nothing. A read error would amount to a failed swap read, which the model
  * does not have, so it throws {@link UncheckedIOException}.
  */
@@ -128,7 +138,7 @@ public final class SpillingTagStore implements SavedTagStore {
     }
 
     private boolean putInFile(long key, byte[] packed) {
-        long position = write(packed);
+        long position = writeToFile(packed);
         if (position == WRITE_FAILED) {
             return false;
         }
@@ -142,7 +152,7 @@ public final class SpillingTagStore implements SavedTagStore {
     /** Moves a record to the file. A staged record also stays in memory. Returns false on a write error. */
     private boolean spill(long key) {
         inner.get(key, transferBuffer);
-        long position = write(transferBuffer);
+        long position = writeToFile(transferBuffer);
         if (position == WRITE_FAILED) {
             return false;
         }
@@ -156,7 +166,7 @@ public final class SpillingTagStore implements SavedTagStore {
     }
 
     /** Writes saved tags to the file, reusing a hole if possible. Returns the position, or {@link #WRITE_FAILED}. */
-    private long write(byte[] tags) {
+    private long writeToFile(byte[] tags) {
         boolean reusesHole = holes.notEmpty();
         long position = reusesHole ? holes.getLast() : fileSize;
         try {
@@ -310,7 +320,9 @@ public final class SpillingTagStore implements SavedTagStore {
      */
     private static final class SaveOrder {
         private static final long GAP = -1;
-        private long[] keys = new long[16];
+        private static final int INITIAL_CAPACITY = 16;
+
+        private long[] keys = new long[INITIAL_CAPACITY];
 
         /** The position of the oldest key. */
         private long first;
@@ -326,24 +338,25 @@ public final class SpillingTagStore implements SavedTagStore {
             if (next - first == keys.length) {
                 compact(index);
             }
-            keys[at(next)] = key;
+            keys[ringIndex(next)] = key;
             size++;
             return next++;
         }
 
         /** The index in the ring buffer of a position. */
-        private int at(long position) {
+        private int ringIndex(long position) {
             // The position modulo the buffer's size.
             return (int) position & (keys.length - 1);
         }
 
         /** Closes the gaps, and updates the positions in the index. Doubles the buffer if it stays over half full. */
         private void compact(SlotIndex index) {
-            int capacity = size * 2 > keys.length ? keys.length * 2 : keys.length;
+            boolean isOverHalfFull = size * 2 > keys.length;
+            int capacity = isOverHalfFull ? keys.length * 2 : keys.length;
             long[] compacted = new long[capacity];
             int kept = 0;
             for (long position = first; position < next; position++) {
-                long key = keys[at(position)];
+                long key = keys[ringIndex(position)];
                 if (key != GAP) {
                     index.put(key, indexValue(kept, IN_MEMORY));
                     compacted[kept++] = key;
@@ -355,16 +368,16 @@ public final class SpillingTagStore implements SavedTagStore {
         }
 
         void remove(long position) {
-            keys[at(position)] = GAP;
+            keys[ringIndex(position)] = GAP;
             size--;
             // Skip the gaps at the front, so that "first" is the position of a key again.
-            while (first < next && keys[at(first)] == GAP) {
+            while (first < next && keys[ringIndex(first)] == GAP) {
                 first++;
             }
         }
 
         long oldest() {
-            return keys[at(first)];
+            return keys[ringIndex(first)];
         }
 
         int size() {

@@ -33,6 +33,18 @@ import java.util.Arrays;
  * let {@code topBit} be the position of its highest set bit. The code is {@code topBit - k} bits 0, a bit 1, and the
  * low {@code topBit} bits of the value. For example, length 5 with {@code k = 0} has the value 101 in binary, and is
  * written as 0, 0, 1 and then 1, 0.
+ *
+ * <p>As a whole example, the tags 0 0 0 5 5 0 0 0 of a page with eight granules form three runs, and take 21 bits:
+ *
+ * <pre>
+ * 6 bits   the header: k = 0 for runs of tag 0, and k = 1 for other runs
+ * 4 bits   the first tag, 0
+ * 3 bits   its length, 3
+ * 4 bits   the tag 5, in full because it follows tag 0
+ * 2 bits   its length, 2
+ * 1 bit    the tag 0, as a single 0 bit. The last run has no length
+ * 1 bit    the end mark
+ * </pre>
  */
 public class TagRuns {
     private static final int TAG_BITS = 4;
@@ -41,7 +53,7 @@ public class TagRuns {
     private static final int PARAMETER_BITS = 3;
 
     /** The number of values that a header parameter can have. */
-    private static final int PARAMETERS = 1 << PARAMETER_BITS;
+    private static final int PARAMETER_VALUES = 1 << PARAMETER_BITS;
 
     private static final int HEADER_BITS = 2 * PARAMETER_BITS;
 
@@ -51,7 +63,8 @@ public class TagRuns {
     private static final int LANES_PER_LONG = Long.SIZE / LANE_BITS;
 
     /** Reads and writes eight bytes of an array as one little-endian long. */
-    private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle LITTLE_ENDIAN_LONG =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private final int granules;
 
@@ -102,7 +115,7 @@ public class TagRuns {
         this.lengths = new int[granules];
         this.lengthBitsTable = new long[2][granules + 1];
         for (int length = 1; length <= granules; length++) {
-            for (int k = 0; k < PARAMETERS; k++) {
+            for (int k = 0; k < PARAMETER_VALUES; k++) {
                 lengthBitsTable[k / LANES_PER_LONG][length] |= (long) lengthBits(length, k) << laneShift(k);
             }
         }
@@ -149,9 +162,9 @@ public class TagRuns {
                 tagBits += tags[i + 1] == 0 ? 1 : 1 + TAG_BITS;
             }
         }
-        zeroParameter = cheapest(zeroRunBits);
-        otherParameter = cheapest(otherRunBits);
-        int lengthBits = lane(zeroRunBits, zeroParameter) + lane(otherRunBits, otherParameter);
+        zeroParameter = cheapestParameter(zeroRunBits);
+        otherParameter = cheapestParameter(otherRunBits);
+        int lengthBits = totalInLane(zeroRunBits, zeroParameter) + totalInLane(otherRunBits, otherParameter);
         int endMarkBits = 1;
         return HEADER_BITS + tagBits + lengthBits + endMarkBits;
     }
@@ -165,10 +178,10 @@ public class TagRuns {
     }
 
     /** The parameter with the smallest sum. */
-    private static int cheapest(long[] sums) {
+    private static int cheapestParameter(long[] sums) {
         int best = 0;
-        for (int k = 1; k < PARAMETERS; k++) {
-            if (lane(sums, k) < lane(sums, best)) {
+        for (int k = 1; k < PARAMETER_VALUES; k++) {
+            if (totalInLane(sums, k) < totalInLane(sums, best)) {
                 best = k;
             }
         }
@@ -176,7 +189,7 @@ public class TagRuns {
     }
 
     /** Extracts the total for parameter {@code k} from its lane. */
-    private static int lane(long[] sums, int k) {
+    private static int totalInLane(long[] sums, int k) {
         return (int) (sums[k / LANES_PER_LONG] >>> laneShift(k)) & ((1 << LANE_BITS) - 1);
     }
 
@@ -191,7 +204,7 @@ public class TagRuns {
         int granule = 0;
         tags[0] = (byte) previous;
         for (; granule + TAGS_PER_LONG <= granules; granule += TAGS_PER_LONG) {
-            long word = (long) LONG.get(packed, granule / 2);
+            long word = (long) LITTLE_ENDIAN_LONG.get(packed, granule / 2);
             // XOR each tag with its predecessor. A nibble of the result is not 0 exactly where a new run starts.
             long predecessors = (word << TAG_BITS) | previous;
             long changed = word ^ predecessors;
@@ -280,20 +293,20 @@ public class TagRuns {
     public long inline() {
         Arrays.fill(inlineBytes, (byte) 0);
         write(inlineBytes, 0);
-        return (long) LONG.get(inlineBytes, 0);
+        return (long) LITTLE_ENDIAN_LONG.get(inlineBytes, 0);
     }
 
     // ---- decode
 
     /** Decodes the result of {@link #inline}. */
     public void decode(long code, byte[] packedOut) {
-        LONG.set(inlineBytes, 0, code);
+        LITTLE_ENDIAN_LONG.set(inlineBytes, 0, code);
         decode(inlineBytes, 0, Long.BYTES, packedOut);
     }
 
     /** Decodes tags from at most {@code size} bytes. */
     public void decode(byte[] code, int at, int size, byte[] packedOut) {
-        int end = findEndMark(code, at, size);
+        int endMarkPosition = findEndMark(code, at, size);
         int position = at * Byte.SIZE;
         // The window holds the next bits of the encoding, with the first one lowest.
         long window = readBits(code, position);
@@ -302,7 +315,7 @@ public class TagRuns {
         int tag = (int) (window >>> HEADER_BITS) & TAG_MASK;
         position += HEADER_BITS + TAG_BITS;
         int granule = 0;
-        while (position != end) {
+        while (position != endMarkPosition) {
             // Decode the current run's length, by reversing appendLength(), and give its granules the tag.
             window = readBits(code, position);
             int zeroes = Long.numberOfTrailingZeros(window);
@@ -311,26 +324,26 @@ public class TagRuns {
             int afterOneBit = (int) (window >>> (zeroes + 1));
             int value = (1 << topBit) | lowBits(afterOneBit, topBit);
             int length = value + 1 - (1 << k);
-            int next = granule + length;
-            fillRun(packedOut, granule, next, tag);
-            granule = next;
+            int runEnd = granule + length;
+            fillRun(packedOut, granule, runEnd, tag);
+            granule = runEnd;
             // Decode the tag of the next run.
-            int used = zeroes + 1 + topBit;
-            int rest = (int) (window >>> used);
+            int bitsUsed = zeroes + 1 + topBit;
+            int bitsAfterLength = (int) (window >>> bitsUsed);
             if (tag == 0) {
                 // After a run of tag 0, the tag is stored in full.
-                tag = rest & TAG_MASK;
-                used += TAG_BITS;
-            } else if ((rest & 1) == 0) {
+                tag = bitsAfterLength & TAG_MASK;
+                bitsUsed += TAG_BITS;
+            } else if ((bitsAfterLength & 1) == 0) {
                 // A single 0 bit stands for tag 0.
                 tag = 0;
-                used += 1;
+                bitsUsed += 1;
             } else {
                 // A 1 bit, and then the tag.
-                tag = (rest >>> 1) & TAG_MASK;
-                used += 1 + TAG_BITS;
+                tag = (bitsAfterLength >>> 1) & TAG_MASK;
+                bitsUsed += 1 + TAG_BITS;
             }
-            position += used;
+            position += bitsUsed;
         }
         // The last run has no length, and takes the rest of the page.
         fillRun(packedOut, granule, granules, tag);
@@ -342,7 +355,7 @@ public class TagRuns {
         while (last > at && code[last] == 0) {
             last--;
         }
-        return last * Byte.SIZE + highestSetBit(code[last] & 0xff);
+        return last * Byte.SIZE + highestSetBit(Byte.toUnsignedInt(code[last]));
     }
 
     /** Reads the bits from a bit position on: the rest of its byte and the next seven bytes, or all that remain. */
@@ -350,12 +363,12 @@ public class TagRuns {
         int at = position / Byte.SIZE;
         int bitInByte = position % Byte.SIZE;
         if (at + Long.BYTES <= code.length) {
-            return (long) LONG.get(code, at) >>> bitInByte;
+            return (long) LITTLE_ENDIAN_LONG.get(code, at) >>> bitInByte;
         }
         // Fewer than eight bytes remain, so read them one by one.
         long window = 0;
         for (int i = code.length - 1; i >= at; i--) {
-            window = (window << Byte.SIZE) | (code[i] & 0xff);
+            window = (window << Byte.SIZE) | Byte.toUnsignedInt(code[i]);
         }
         return window >>> bitInByte;
     }
