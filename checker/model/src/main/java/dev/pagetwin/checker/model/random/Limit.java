@@ -27,6 +27,10 @@ public record Limit(long steps, long deadlineNanos, Stop stop) {
     }
 
     public boolean isReached(long stepsDone) {
-        return stepsDone >= steps || stop.shouldStop() || (deadlineNanos != Long.MAX_VALUE && System.nanoTime() - deadlineNanos >= 0);
+        if (stepsDone >= steps || stop.shouldStop()) {
+            return true;
+        }
+        boolean hasDeadline = deadlineNanos != Long.MAX_VALUE;
+        return hasDeadline && System.nanoTime() - deadlineNanos >= 0;
     }
 }

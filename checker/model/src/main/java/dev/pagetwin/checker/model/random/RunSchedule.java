@@ -37,8 +37,8 @@ import java.util.stream.IntStream;
  * <p>Some short runs are <em>mutants</em>, which vary the steps of an earlier short run: see {@link MutantPlanner}. The
  * {@link ShortRunPlanner} plans the other short runs. Among these, a <em>fresh</em> run takes random steps from boot.
  *
- * <p>{@link #planRun} goes down the list, and at each kind subtracts the earlier runs of that kind from the run's number.
- * For example, if run 100 follows 60 replays and 4 stress runs, then 36 remains. That number decides whether an
+ * <p>{@link #planRun} goes down the list, and at each kind subtracts the earlier runs of that kind from the run's
+ * number. For example, if run 100 follows 60 replays and 4 stress runs, then 36 remains. That number decides whether an
  * exhaustive run is due. Every run ends by reading back and freeing all memory.
  */
 public final class RunSchedule {
@@ -192,8 +192,7 @@ public final class RunSchedule {
             return BugReplayPlanner.plan(design, compare, replayStarts.get((int) number));
         }
         long afterReplays = number - replayCount();
-        // runsAmong(n) counts the stress runs among the first n runs after the replays. If that count rises when this
-        // run is included, then this run is a stress run.
+        // This run is a stress run if including it raises the count of stress runs.
         long stressRuns = stressLaps.stressRunsAmongFirst(afterReplays);
         boolean isStressRunDue = stressLaps.stressRunsAmongFirst(afterReplays + 1) > stressRuns;
         if (isStressRunDue) {

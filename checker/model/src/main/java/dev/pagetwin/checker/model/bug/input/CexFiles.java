@@ -58,7 +58,7 @@ public final class CexFiles {
             try {
                 // Look for the first line of a kernel's counterexample in each part of the mail; a plain file is a
                 // single part. Mailers may turn spaces into non-breaking spaces (U+00A0), so turn them back. An
-                // oversized input gives false, and steps() then reports it.
+                // oversized input gives false, and parseSteps() then reports it.
                 return bytes.length <= Counterexamples.MAX_BYTES
                         && MimeDecoder.decode(name, bytes).stream()
                                 .flatMap(text -> text.replace('\u00a0', ' ').lines())

@@ -37,8 +37,8 @@ import java.util.Set;
 
 /**
  * Identifies rejections that depend only on an operation's first argument, an address space or a page. Once all of
- * those are rejected, the generator can stop sampling that kind of operation. {@code RejectionScopeTest} checks against
- * all operations that this skips no valid one.
+ * those are rejected, the generator can stop sampling that kind of operation. {@code FirstArgumentRejectionsTest}
+ * checks against all operations that this skips no valid one.
  */
 final class FirstArgumentRejections {
     /** The number of address spaces or pages that fit in the bitmap. */

@@ -58,7 +58,6 @@ record InterruptedRunSelector(Design design) {
             candidates.addAll(runsIn(situation, historyLength));
         }
         List<InterruptedRun> runs = new ArrayList<>(swapFaults);
-        // Pairs.choose() picks a few candidates that together cover all pairs of all candidates.
         runs.addAll(PairwiseSelection.chooseCovering(candidates, run -> requiredPairsNotIn(covered, run)));
         return runs;
     }

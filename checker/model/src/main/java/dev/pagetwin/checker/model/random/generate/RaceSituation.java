@@ -13,8 +13,8 @@ import java.util.stream.Stream;
  * The setting of an {@link InterruptedRun}, which is a test that interrupts one activity on a folio with other
  * activities. A situation says what kind of folio that is, and what machine surrounds it. Each component is one
  * dimension of a table of test cases, and one situation is a <em>row</em> of that table. There are too many rows to
- * run, so {@link #coveringAllPairs} picks a few by pairwise testing: any two values of different dimensions, such as shmem and
- * a synchronous device, occur together in some picked row.
+ * run, so {@link #coveringAllPairs} picks a few by pairwise testing: any two values of different dimensions, such as
+ * shmem and a synchronous device, occur together in some picked row.
  *
  * <p>A situation also builds its machine, in {@link #bounds}. {@link RaceStartStates} builds the states of that machine
  * in which races begin.

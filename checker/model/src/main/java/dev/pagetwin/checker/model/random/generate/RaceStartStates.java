@@ -44,7 +44,7 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
         /** The start state after the steps of a goal. The history stays as it is. */
         private Start then(Goal goal) {
             List<Op> longer = new ArrayList<>(steps);
-            // follow() takes the goal's steps on the specification, and appends them to the list.
+            // simulate() takes the goal's steps on the specification, and appends them to the list.
             Machine after = Activities.simulate(goal, state, Activities.MAX_ACTIVITY_STEPS, longer);
             return new Start(after, longer, history);
         }

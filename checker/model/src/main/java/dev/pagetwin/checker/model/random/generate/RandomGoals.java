@@ -46,7 +46,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class RandomGoals extends KernelGoals {
     /**
-     * A save is assumed to allocate at most this often for each page. {@link #randomAllocationFailure} fails no later allocation.
+     * A save is assumed to allocate at most this often for each page. {@link #randomAllocationFailure} fails no later
+     * allocation.
      */
     private static final int ALLOCATIONS_PER_PAGE = 4;
 

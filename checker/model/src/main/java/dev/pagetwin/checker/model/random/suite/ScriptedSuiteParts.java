@@ -49,8 +49,8 @@ final class ScriptedSuiteParts {
     }
 
     /**
-     * The script {@link FastLoopCheck} counts the PTEs that each fast loop handles. It uses only the tag stores that can
-     * tell which slots have no tags, because the fast loop of swap-in needs that information.
+     * The script {@link FastLoopCheck} counts the PTEs that each fast loop handles. It uses only the tag stores that
+     * can tell which slots have no tags, because the fast loop of swap-in needs that information.
      */
     static void fastLoops(SuiteRuns runs) {
         for (Design design : List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED)) {
@@ -72,7 +72,7 @@ final class ScriptedSuiteParts {
             runs.addScriptedRuns("bulk-mix", store, /* count= */ 10, BulkMix::machine, BulkMix::run);
         }
         // Some data structures change their form above a size, such as from an array to a hash table. The machines of
-        // LargeForms lie just above these sizes.
+        // SizeThresholdScripts lie just above these sizes.
         runs.addScriptedRuns("slab-of-tags", Reference.MTE, /* count= */ 8, SizeThresholdScripts::slabOfTags, BulkMix::run);
         runs.addScriptedRuns(
                 "slab-of-tags",

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.TestFactory;
 
 /** A rejection attributed to an address space or page applies to all operations of that kind on it. */
 @Tag("slow")
-class RejectionScopeTest {
+class FirstArgumentRejectionsTest {
     private static final int LOOKS = 6;
     private static final int EVERY = 25;
 
