@@ -238,6 +238,8 @@ public final class Runner implements AutoCloseable {
     /**
      * Returns the errors that the executor, our program in the guest, has while it boots and reads the leak counters.
      * Leaves the VM in the initial state.
+     *
+     * @throws Crash if the kernel crashes meanwhile
      */
     public List<ExecutorError> bootErrors() {
         reset(DEFAULT_SETUP);
@@ -252,7 +254,11 @@ public final class Runner implements AutoCloseable {
                 .toList();
     }
 
-    /** Reads a file of the guest in the initial state. */
+    /**
+     * Reads a file of the guest in the initial state.
+     *
+     * @throws Crash if the kernel crashes meanwhile
+     */
     public Trace readFile(String path) {
         reset(DEFAULT_SETUP);
         Trace trace = vm().read(path);

@@ -15,7 +15,7 @@ final class DebianDownloads {
     private final Consumer<String> log;
     private final Consumer<String> progress;
 
-    /** By suite and architecture, such as {@code trixie-arm64}. */
+    /** The archive's clients by suite and architecture, such as {@code trixie-arm64}. */
     private final Map<String, Apt> apts = new HashMap<>();
 
     /** The downloads so far, for {@link #reportTotal}. */

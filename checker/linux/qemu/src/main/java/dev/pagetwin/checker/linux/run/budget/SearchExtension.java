@@ -28,8 +28,7 @@ public final class SearchExtension {
     }
 
     /** Returns why the search should go on, as the report words it, or null if it should end. */
-    @Nullable
-    public String reasonToExtend(Corpus corpus, boolean hasUnconfirmedBug, boolean needsMoreCoverage) {
+    public @Nullable String reasonToExtend(Corpus corpus, boolean hasUnconfirmedBug, boolean needsMoreCoverage) {
         if (hasUnconfirmedBug || corpus.changesBehaviour()) {
             return "a difference from the base";
         }
