@@ -53,7 +53,8 @@ public final class Installation {
             assertThat(directory.resolve(name))
                     .hasDigest(
                             "SHA-1",
-                            Directories.readLatin1(directory.resolve(name + ".sha1")).strip());
+                            Directories.readLatin1(directory.resolve(name + ".sha1"))
+                                    .strip());
         }
     }
 }

@@ -108,7 +108,8 @@ final class ExploreCommand extends Command {
 
     private void rejectConflicts() {
         if (specOnly && (bug != null || designs.isGiven())) {
-            throw new BadInput("--spec-only: cannot be used with " + (bug != null ? "--bug" : designs.givenOptionName()));
+            throw new BadInput(
+                    "--spec-only: cannot be used with " + (bug != null ? "--bug" : designs.givenOptionName()));
         }
         if (bug != null && designs.isGiven()) {
             throw new BadInput("--bug: cannot be used with " + designs.givenOptionName());

@@ -182,7 +182,8 @@ final class HuntCommand extends Command {
      * @param label the text for the progress display
      * @param updater null without {@code --bless}
      */
-    private HuntReport.Row huntBug(SeededBug bug, String label, @Nullable CounterexampleUpdater updater, Progress reporter) {
+    private HuntReport.Row huntBug(
+            SeededBug bug, String label, @Nullable CounterexampleUpdater updater, Progress reporter) {
         long startNanos = System.nanoTime();
         Compare comparison = compare == null ? bug.compare() : compare;
         SeededBugSearch search = new SeededBugSearch(seedOptions.seed(), stop());

@@ -64,7 +64,9 @@ final class ListCommand extends Command {
             case "features" -> PresetLists.features(word);
             case "presets" -> presetCatalog();
             case "bugs" -> ModelCatalogs.bugs();
-            case "ops" -> ModelCatalogs.ops(PresetSelection.presetNamed("--preset", preset).bounds(), word);
+            case "ops" ->
+                ModelCatalogs.ops(
+                        PresetSelection.presetNamed("--preset", preset).bounds(), word);
             case "invariants" -> ModelCatalogs.invariants();
             default ->
                 throw new BadInput("list: found '" + list + "', expected one of " + String.join(", ", new Lists()));
@@ -79,7 +81,8 @@ final class ListCommand extends Command {
             return PresetLists.families();
         }
         boolean namesFamily = !Presets.members(word).isEmpty();
-        return ModelCatalogs.presets(namesFamily ? Presets.members(word) : PresetSelection.expandNames("list presets", List.of(word)));
+        return ModelCatalogs.presets(
+                namesFamily ? Presets.members(word) : PresetSelection.expandNames("list presets", List.of(word)));
     }
 
     /** The names of the lists, for shell completion and the error message. */

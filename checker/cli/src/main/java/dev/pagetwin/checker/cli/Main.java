@@ -58,8 +58,8 @@ public final class Main {
                 configure(Commands.parser(root, args), root).setOut(out).setErr(err);
         try {
             // Null unless the command line has the syntax of an older version, or needs a part that this jar lacks.
-            String spellingError =
-                    OldSpellings.findError(List.of(args), parser.getSubcommands().keySet());
+            String spellingError = OldSpellings.findError(
+                    List.of(args), parser.getSubcommands().keySet());
             if (spellingError != null) {
                 err.println("pagetwin: " + Output.oneLine(spellingError));
                 return ExitCode.BAD_INPUT;

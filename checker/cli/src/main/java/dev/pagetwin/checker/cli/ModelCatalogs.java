@@ -26,7 +26,8 @@ final class ModelCatalogs {
     private ModelCatalogs() {}
 
     static Catalog designs() {
-        return Catalog.ofItems(Designs.ALL, design -> List.of(design.name(), Designs.descriptionOf(design)), DesignJson::of);
+        return Catalog.ofItems(
+                Designs.ALL, design -> List.of(design.name(), Designs.descriptionOf(design)), DesignJson::of);
     }
 
     static Catalog presets(List<Preset> presets) {
@@ -132,7 +133,11 @@ final class ModelCatalogs {
             kind.args()
                     .forEach(arg -> arguments.put(arg.name(), arg.domain(bounds).size()));
             return new OperationJson(
-                    kind.name(), OpHelp.meaning(kind), Output.lowerCaseName(kind.actor()), kind.count(bounds), arguments);
+                    kind.name(),
+                    OpHelp.meaning(kind),
+                    Output.lowerCaseName(kind.actor()),
+                    kind.count(bounds),
+                    arguments);
         }
     }
 }

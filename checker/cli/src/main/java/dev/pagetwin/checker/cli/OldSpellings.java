@@ -50,7 +50,8 @@ final class OldSpellings {
     /**
      * The commands that both programs have. With one of the {@link #MOVED_OPTIONS}, the user means the second program.
      */
-    private static final Set<String> COMMANDS_OF_BOTH_PROGRAMS = Set.of("check", "explore", "replay", "shrink", "show", "list");
+    private static final Set<String> COMMANDS_OF_BOTH_PROGRAMS =
+            Set.of("check", "explore", "replay", "shrink", "show", "list");
 
     /**
      * The options that only the second program has, with or without {@code =value}. {@code LLVM=1} counts as an option,

@@ -15,11 +15,11 @@ import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.reviews.ReviewAnswerer;
-import dev.pagetwin.checker.reviews.ReviewAnswerer.Answer;
 import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.CopyRace;
 import dev.pagetwin.checker.reviews.Review;
+import dev.pagetwin.checker.reviews.ReviewAnswerer;
+import dev.pagetwin.checker.reviews.ReviewAnswerer.Answer;
 import dev.pagetwin.checker.reviews.policy.PolicyComparison;
 import dev.pagetwin.checker.reviews.report.PoliciesReport;
 import dev.pagetwin.checker.reviews.report.ReviewReport;
@@ -207,7 +207,8 @@ final class ReviewCommand extends Command {
         printUnlessInterrupted(footnote, reporter);
         List<List<Answer>> proposals = new ArrayList<>();
         for (Design design : review.proposals()) {
-            printUnlessInterrupted(List.of("", colours().strong(design.name() + ", proposed in the review:")), reporter);
+            printUnlessInterrupted(
+                    List.of("", colours().strong(design.name() + ", proposed in the review:")), reporter);
             proposals.add(answers.answerAll(
                     review, design, (concern, answer) -> printAnswer(concern.question(), answer, reporter)));
         }

@@ -49,7 +49,9 @@ final class ShowCommand extends Command {
     public Integer call() {
         if (outputs.serves()) {
             return outputs.serve(
-                    this, designs.loadIfSelected(), selected -> ServedModel.openFile(file, selected, comparison.of(selected)));
+                    this,
+                    designs.loadIfSelected(),
+                    selected -> ServedModel.openFile(file, selected, comparison.of(selected)));
         }
         Path given = ShowOptions.required(file);
         CexFiles.Input input = CexFiles.readUnparsed(given);

@@ -136,10 +136,10 @@ public final class StepShow {
         Run runBeforeCleanup = run.recorded();
         Cleanup.end(run);
         if (run.hasFailed()) {
-            Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(design, compare, /* bug= */ null, bounds, run.replayFailure(design))
+            Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(
+                            design, compare, /* bug= */ null, bounds, run.replayFailure(design))
                     .withSource("hand-written steps");
-            showFailure(
-                    new CexFile(input.name(), "", cex), design, ReplayCommands.forStepsFile(cex, design, name));
+            showFailure(new CexFile(input.name(), "", cex), design, ReplayCommands.forStepsFile(cex, design, name));
             return;
         }
         // A step file may state the result that it expects of a step. wrongResult describes the step that has returned
@@ -215,7 +215,8 @@ public final class StepShow {
             command.print(CexText.lines(cex, recording, command.colours()));
             if (design == null) {
                 command.out().println();
-                command.print(Wrap.words("", "Shown as recorded, not replayed: " + DesignTarget.unknownDesignMessage(cex)));
+                command.print(
+                        Wrap.words("", "Shown as recorded, not replayed: " + DesignTarget.unknownDesignMessage(cex)));
             }
         }
     }

@@ -275,7 +275,11 @@ class ExampleTest {
         assertThat(found.code()).as("%s", found).isEqualTo(ExitCode.FAIL);
 
         CliRun replayed = CliRun.of(
-                "replay", name, "--classpath", temp, CexFiles.listFilesBelow(temp).get(0));
+                "replay",
+                name,
+                "--classpath",
+                temp,
+                CexFiles.listFilesBelow(temp).get(0));
         assertThat(replayed.code()).isEqualTo(ExitCode.FAIL);
         assertThat(replayed.out()).contains(promise);
     }

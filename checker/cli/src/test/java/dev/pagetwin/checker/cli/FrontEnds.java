@@ -12,10 +12,10 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.jqwik.Jqwik;
+import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.BatchWorkers;
@@ -73,13 +73,15 @@ public record FrontEnds(Path temp) {
                 "random search",
                 failsIf(new RandomSearch(schedule, BatchWorkers.threads(1)).run(1, Limit.ofSteps(0), Progress.NONE)
                         != null));
-        verdicts.put("jqwik chain", failsIf(Jqwik.chainFails(design, DesignPresets.withProfileOfDesign(preset, design), ops)));
+        verdicts.put(
+                "jqwik chain",
+                failsIf(Jqwik.chainFails(design, DesignPresets.withProfileOfDesign(preset, design), ops)));
         return verdicts;
     }
 
     private Path stepFile(Bounds bounds, List<Op> ops, Design design) throws IOException {
-        List<String> lines = new ArrayList<>(
-                List.of("bounds " + CexPrinter.formatBounds(bounds), "profile " + CexPrinter.formatProfile(bounds.profile())));
+        List<String> lines = new ArrayList<>(List.of(
+                "bounds " + CexPrinter.formatBounds(bounds), "profile " + CexPrinter.formatProfile(bounds.profile())));
         for (Counterexample.Step step : Counterexample.stepsOf(Run.of(bounds, design, Compare.REFINEMENT, ops))) {
             lines.add(lines.size() - 1 + " " + OpText.of(step.op()) + " = "
                     + step.result().text());

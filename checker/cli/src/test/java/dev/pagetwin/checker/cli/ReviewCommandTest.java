@@ -90,7 +90,8 @@ class ReviewCommandTest {
                 .hasSize(
                         more.length > 0
                                 ? 0
-                                : review.alternatives().size() * review.presets().size())
+                                : review.alternatives().size()
+                                        * review.presets().size())
                 .allMatch("PASS"::equals);
         return json;
     }

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.cex.CexPrinter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

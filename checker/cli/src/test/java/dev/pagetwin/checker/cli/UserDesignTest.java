@@ -67,7 +67,8 @@ class UserDesignTest {
 
     private static @Nullable List<Op> failing(Class<?> type) throws DesignException, IOException {
         Preset preset = Objects.requireNonNull(Presets.named("tiny-swap-in-free"));
-        ExplorationSettings question = ExplorationSettings.wholePreset(preset, UserDesign.of(type), /* symmetry= */ false);
+        ExplorationSettings question =
+                ExplorationSettings.wholePreset(preset, UserDesign.of(type), /* symmetry= */ false);
         return Exploration.run(question, Options.defaults()).failingSteps();
     }
 

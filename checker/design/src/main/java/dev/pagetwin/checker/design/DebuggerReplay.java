@@ -36,7 +36,8 @@ public final class DebuggerReplay {
             CexFileReplayer replays = new CexFileReplayer(design.load(), Compare.REFINEMENT);
             // Standard input and pipes can be read only once.
             files.stream()
-                    .filter(file -> Files.isRegularFile(CexFiles.resolveArgument(file)) && !StepFileRunner.isStepFile(file))
+                    .filter(file ->
+                            Files.isRegularFile(CexFiles.resolveArgument(file)) && !StepFileRunner.isStepFile(file))
                     .forEach(replays::replay);
         } catch (DesignException | BadInput | Unsupported | ReferenceBug | UnshrunkFailure reportedByTheReplay) {
             return;

@@ -188,7 +188,8 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
         }
         synchronized (getClassLoadingLock(name)) {
             try {
-                Class<?> type = ownClasses.isOwn(name, file) ? defineOwnClass(name, file) : libraryLoader.define(name, file);
+                Class<?> type =
+                        ownClasses.isOwn(name, file) ? defineOwnClass(name, file) : libraryLoader.define(name, file);
                 loadedClasses.add(type);
                 return type;
             } catch (UncheckedIOException e) {

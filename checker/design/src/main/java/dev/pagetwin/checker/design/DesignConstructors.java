@@ -91,7 +91,8 @@ final class DesignConstructors {
             return List.of();
         }
         if (!DesignParameters.isList(list)) {
-            throw new DesignException("design " + DesignParameters.withoutParameters(name) + ": found " + DesignParameters.parameterListOf(name)
+            throw new DesignException("design " + DesignParameters.withoutParameters(name) + ": found "
+                    + DesignParameters.parameterListOf(name)
                     + ", expected parameters such as (8,true,LAZY), in at most " + DesignParameters.MAX_LENGTH
                     + " characters");
         }

@@ -24,8 +24,8 @@ record DesignInstantiator(Constructor<?> constructor, List<Object> arguments, St
             HangDetector.resetBudget();
             return (DesignHooks) constructor.newInstance(arguments.toArray());
         } catch (InvocationTargetException e) {
-            throw new DesignException(
-                    "design " + name + ": its constructor fails, " + ThrowSites.describe(CaughtExceptions.findRealFailure(e)));
+            throw new DesignException("design " + name + ": its constructor fails, "
+                    + ThrowSites.describe(CaughtExceptions.findRealFailure(e)));
         } catch (ReflectiveOperationException | LinkageError e) {
             throw new DesignException("design " + name + ": cannot be instantiated: " + e);
         }

@@ -23,7 +23,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param testLoader the class loader of the JUnit test that has already loaded the design; null outside a test
  */
 record DesignRequest(
-        String name, List<Path> classpath, @Nullable DesignSource source, @Nullable ClassLoader testLoader) {
+        String name,
+        List<Path> classpath,
+        @Nullable DesignSource source,
+        @Nullable ClassLoader testLoader) {
     /** A request for a design that was compiled from its source, with parameters such as {@code (8,true)}. */
     static DesignRequest forSource(DesignSource source, String parameters) {
         return new DesignRequest(source.className() + parameters, source.classpath(), source, /* testLoader= */ null);

@@ -68,8 +68,7 @@ final class DesignSourceTree extends ForwardingJavaFileManager<StandardJavaFileM
     /** @throws IOException if a directory cannot be listed */
     @Override
     public Iterable<JavaFileObject> list(
-            Location location, String packageName, Set<JavaFileObject.Kind> kinds, boolean recurse)
-            throws IOException {
+            Location location, String packageName, Set<JavaFileObject.Kind> kinds, boolean recurse) throws IOException {
         if (location != StandardLocation.SOURCE_PATH) {
             return super.list(location, packageName, kinds, recurse);
         }

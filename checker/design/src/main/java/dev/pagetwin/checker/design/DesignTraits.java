@@ -74,7 +74,8 @@ record DesignTraits(
         }
         // Tag storage is the memory that holds tags. It is dynamic if it may hold ordinary data while no tags need it.
         // Only the machine's regions allow that, and only if their tag storage is not ALWAYS reserved for tags.
-        boolean hasDynamicStorage = !bounds.regions().isEmpty() && bounds.profile().claim() != Profile.Claim.ALWAYS;
+        boolean hasDynamicStorage =
+                !bounds.regions().isEmpty() && bounds.profile().claim() != Profile.Claim.ALWAYS;
         // A contpte block is a group of adjacent PTEs that share a TLB entry. cont() is its number of PTEs.
         boolean hasContpteBlocks = bounds.cont() > 1;
         boolean runsPageTableHooks = hasPageTableHooks && hasContpteBlocks;

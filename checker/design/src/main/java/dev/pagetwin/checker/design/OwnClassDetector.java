@@ -58,6 +58,7 @@ final class OwnClassDetector {
      * so a search of its bytes is enough.
      */
     private static boolean refersToPagetwin(URL classFile) {
-        return new String(DesignClassLoader.readBytes(classFile), StandardCharsets.ISO_8859_1).contains("dev/pagetwin/");
+        return new String(DesignClassLoader.readBytes(classFile), StandardCharsets.ISO_8859_1)
+                .contains("dev/pagetwin/");
     }
 }

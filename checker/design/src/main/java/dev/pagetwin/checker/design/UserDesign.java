@@ -94,7 +94,8 @@ public final class UserDesign implements Design {
      * Prepares to detect a mistake of a JUnit test: setting a static field of the design. The test has its own copy of
      * the class, so the reloaded class would not see the new value.
      */
-    private static TestStaticsCheck watchStaticFields(Class<?> type, DesignClassLoader loader, @Nullable ClassLoader testLoader) {
+    private static TestStaticsCheck watchStaticFields(
+            Class<?> type, DesignClassLoader loader, @Nullable ClassLoader testLoader) {
         if (testLoader == null) {
             return TestStaticsCheck.NONE;
         }

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.design.inspect.HookWiring;
 import dev.pagetwin.checker.design.inspect.Inspector;
 import dev.pagetwin.checker.design.inspect.TestStaticsCheck;
-import dev.pagetwin.checker.design.inspect.HookWiring;
 import dev.pagetwin.checker.design.trace.HookRecorder;
 import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;

@@ -35,7 +35,9 @@ class CacheMaintenanceTest {
 
     private static ExplorationResult explore(Design design) throws IOException {
         return Exploration.run(
-                ExplorationSettings.wholePreset(PRESET, design, /* symmetry= */ true).withCompare(Compare.REFINEMENT), Options.defaults());
+                ExplorationSettings.wholePreset(PRESET, design, /* symmetry= */ true)
+                        .withCompare(Compare.REFINEMENT),
+                Options.defaults());
     }
 
     private static RandomSearch.FailingRun search(Design design, int steps) {

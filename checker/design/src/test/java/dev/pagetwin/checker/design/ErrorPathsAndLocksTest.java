@@ -48,7 +48,8 @@ class ErrorPathsAndLocksTest {
     private static ExplorationResult explore(Design design, String preset, boolean symmetry) {
         Preset fitting = DesignPresets.forExhaustiveSearch(Presets.get(preset), design);
         return Exploration.run(
-                ExplorationSettings.wholePreset(fitting, design, symmetry).withCompare(Compare.REFINEMENT), Options.defaults());
+                ExplorationSettings.wholePreset(fitting, design, symmetry).withCompare(Compare.REFINEMENT),
+                Options.defaults());
     }
 
     private static Divergence replayed(ExplorationResult result) {
@@ -86,7 +87,8 @@ class ErrorPathsAndLocksTest {
     void bothSearchesPassACorrectDesign(String name) throws Exception {
         Design design = design(name);
         assertThat(search(design, 5_000)).isNull();
-        assertThat(explore(design, "swap+zap", /* symmetry= */ false).failingSteps()).isNull();
+        assertThat(explore(design, "swap+zap", /* symmetry= */ false).failingSteps())
+                .isNull();
     }
 
     @Test

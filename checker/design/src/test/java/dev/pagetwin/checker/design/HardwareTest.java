@@ -29,8 +29,8 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.op.Op;
@@ -66,10 +66,12 @@ class HardwareTest {
     private static Counterexample explore(Design design, List<Preset> presets) {
         for (Preset preset : DesignPresets.onEachCpu(presets, design)) {
             ExplorationResult result = Exploration.run(
-                    ExplorationSettings.wholePreset(preset, design, /* symmetry= */ false).withCompare(Compare.REFINEMENT),
+                    ExplorationSettings.wholePreset(preset, design, /* symmetry= */ false)
+                            .withCompare(Compare.REFINEMENT),
                     Options.defaults());
             if (!result.isExhausted()) {
-                return ExhaustiveTraceSimplifier.toCounterexample(design, Compare.REFINEMENT, null, preset, result.failingSteps());
+                return ExhaustiveTraceSimplifier.toCounterexample(
+                        design, Compare.REFINEMENT, null, preset, result.failingSteps());
             }
         }
         return null;
@@ -125,8 +127,8 @@ class HardwareTest {
     @Test
     void shrinkingLeavesOneRaceAndTheReportShowsItsMoment() throws Exception {
         Design design = design("ReadsThenClears");
-        Counterexample cex =
-                new RandomFailureShrinker(0, Stop.NEVER).shrink(design, Compare.REFINEMENT, search(design, PRESETS, 100_000));
+        Counterexample cex = new RandomFailureShrinker(0, Stop.NEVER)
+                .shrink(design, Compare.REFINEMENT, search(design, PRESETS, 100_000));
 
         assertThat(cex.ops()).filteredOn(Raced.class::isInstance).hasSize(1);
         assertThat(String.join("\n", CexText.steps(cex, RecordedRun.of(cex, design))))

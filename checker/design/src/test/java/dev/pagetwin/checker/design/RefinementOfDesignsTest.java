@@ -52,7 +52,9 @@ class RefinementOfDesignsTest {
     private static ExplorationResult explore(Design design, String preset, Compare compare) throws IOException {
         Preset fitting = DesignPresets.forExhaustiveSearch(Presets.get(preset), design);
         return Exploration.run(
-                ExplorationSettings.wholePreset(fitting, design, /* symmetry= */ false).withCompare(compare), Options.defaults());
+                ExplorationSettings.wholePreset(fitting, design, /* symmetry= */ false)
+                        .withCompare(compare),
+                Options.defaults());
     }
 
     private static RandomSearch searchOf(Design design, Preset preset, Compare compare) {
@@ -139,7 +141,14 @@ class RefinementOfDesignsTest {
     void aConditionThatNoStateMeetsIsInconclusive() throws Exception {
         ExplorationResult explored = explore(design("WithProperties"), "mprotect+swapoff", Compare.REFINEMENT);
         assertThat(new ExploreReport(
-                                "", List.of(), /* requiresEveryOperation= */ false, List.of(explored), null, null, List.of(), List.of())
+                                "",
+                                List.of(),
+                                /* requiresEveryOperation= */ false,
+                                List.of(explored),
+                                null,
+                                null,
+                                List.of(),
+                                List.of())
                         .verdictSentence())
                 .isEqualTo("INCONCLUSIVE: no state of 1 preset meets @Sometimes MoreRecordsThanSlots");
     }

@@ -44,7 +44,9 @@ class SpreadDirtyBitTest {
 
     private static ExplorationResult explore(Design design) {
         return Exploration.run(
-                ExplorationSettings.wholePreset(PRESET, design, /* symmetry= */ false).withCompare(Compare.REFINEMENT), Options.defaults());
+                ExplorationSettings.wholePreset(PRESET, design, /* symmetry= */ false)
+                        .withCompare(Compare.REFINEMENT),
+                Options.defaults());
     }
 
     /** The properties that a design breaks, in a run that ends with a race. */
@@ -71,7 +73,8 @@ class SpreadDirtyBitTest {
             Design design = UserDesign.of(hooks, List.of());
             ExplorationResult full = explore(design);
 
-            ExplorationResult trusting = Exploration.run(full.settings().withTrustInSpecification(true), Options.defaults());
+            ExplorationResult trusting =
+                    Exploration.run(full.settings().withTrustInSpecification(true), Options.defaults());
 
             assertThat(trusting.failingSteps()).isEqualTo(full.failingSteps());
             assertThat(trusting.outcome().distinct()).isEqualTo(full.outcome().distinct());

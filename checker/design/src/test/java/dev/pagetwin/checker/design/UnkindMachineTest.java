@@ -34,7 +34,8 @@ class UnkindMachineTest {
     private static Design design(String name) throws Exception {
         return UserDesign.load(
                 "outside.UnkindDesigns$" + name,
-                UserDesign.loadWithoutLeakCheck(UnkindDesigns.InPlace.class, List.of()).classpath());
+                UserDesign.loadWithoutLeakCheck(UnkindDesigns.InPlace.class, List.of())
+                        .classpath());
     }
 
     private static Stream<PlannedRun> runs(Design design, List<SeededBugRun> bugRuns, long seed) {
@@ -146,7 +147,8 @@ class UnkindMachineTest {
     void aBusyLockIsAnArgumentOfOneStepInTheFile() throws Exception {
         Design design = design("GivesUpFree");
         RandomSearch.FailingRun found = firstFailure(runs(design, List.of(), 1)).orElseThrow();
-        String text = Counterexamples.print(new RandomFailureShrinker(0, Stop.NEVER).shrink(design, Compare.REFINEMENT, found));
+        String text = Counterexamples.print(
+                new RandomFailureShrinker(0, Stop.NEVER).shrink(design, Compare.REFINEMENT, found));
 
         assertThat(text).containsOnlyOnce("race=lock:1");
         assertThat(TargetReplay.of(Counterexamples.parse("busy", text), design, Compare.REFINEMENT)

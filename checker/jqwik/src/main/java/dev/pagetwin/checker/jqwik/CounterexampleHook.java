@@ -148,7 +148,8 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
             // user's own actions may have taken steps that the test's restrictions forbid.
             Predicate<Op> allowed = setup.allowed().or(Set.copyOf(error.ops)::contains);
             // Minimise the steps. The result may also have a smaller machine (its bounds).
-            Counterexample cex = new RandomFailureShrinker(seed, progress).shrinkJqwikFailure(setup.design(), setup.compare(), found, allowed);
+            Counterexample cex = new RandomFailureShrinker(seed, progress)
+                    .shrinkJqwikFailure(setup.design(), setup.compare(), found, allowed);
             ChainSetup minimised = setup.withPreset(setup.preset().withBounds(cex.bounds()));
             if (!reproduces(minimised, cex.ops(), FailureIdentity.of(cex.divergence()))) {
                 return notReproduced(error);

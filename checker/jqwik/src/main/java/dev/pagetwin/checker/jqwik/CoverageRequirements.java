@@ -61,7 +61,9 @@ final class CoverageRequirements {
         /** Adds the executed lines of all later copies to the line coverage of the first copy. */
         void mergeLineCoverageInto(UserDesign firstCopy) {
             for (Design copy : copies.stream().skip(1).toList()) {
-                firstCopy.lineCoverage().merge(((UserDesign) copy).lineCoverage().hits());
+                firstCopy
+                        .lineCoverage()
+                        .merge(((UserDesign) copy).lineCoverage().hits());
             }
         }
     }
@@ -71,7 +73,9 @@ final class CoverageRequirements {
      * PASS then also reports the design's line coverage.
      */
     void requireDesign(Design design) {
-        designs.computeIfAbsent(nameOf(design), key -> new LoadedCopies()).copies.add(design);
+        designs.computeIfAbsent(nameOf(design), key -> new LoadedCopies())
+                .copies
+                .add(design);
     }
 
     /** Requires a run in each preset, and that each kind of operation takes effect at least once. */

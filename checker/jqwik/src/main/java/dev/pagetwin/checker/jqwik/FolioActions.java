@@ -91,7 +91,8 @@ final class FolioActions {
             Machine m = twin.machine();
             return drawOrSkip(
                     MmArbitraries.addresses(m, at -> hasNextStep(goals.swapoff(at.mm(), at.va()), m)),
-                    at -> transformers.following("swapoff and unuse " + describe(at), () -> goals.swapoff(at.mm(), at.va())));
+                    at -> transformers.following(
+                            "swapoff and unuse " + describe(at), () -> goals.swapoff(at.mm(), at.va())));
         };
     }
 

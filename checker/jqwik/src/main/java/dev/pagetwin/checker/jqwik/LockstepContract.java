@@ -151,7 +151,8 @@ public abstract class LockstepContract {
             printNothingToRun("seededBugsAreAbsent", "presets were named");
             return;
         }
-        setup.searchExecutor().execute("seededBugsAreAbsent", planRuns(schedule, schedule.replayCount(), /* seed= */ 0));
+        setup.searchExecutor()
+                .execute("seededBugsAreAbsent", planRuns(schedule, schedule.replayCount(), /* seed= */ 0));
     }
 
     /**
@@ -198,8 +199,8 @@ public abstract class LockstepContract {
         List<String> presets = presets().isEmpty() ? DEFAULT_EXHAUSTIVE_PRESETS : presets();
         JunitCheck check = new JunitCheck("everyStateAgrees", reports());
         // The JunitCheck turns the verdict into a JUnit result, and also writes the counterexample of a failure.
-        check.run(context ->
-                ExhaustiveCheck.ofAllStates(chains.design, chains.compare(), presets).runInJUnitSuite(check, context));
+        check.run(context -> ExhaustiveCheck.ofAllStates(chains.design, chains.compare(), presets)
+                .runInJUnitSuite(check, context));
     }
 
     /**

@@ -121,7 +121,8 @@ final class MmActions {
     /** Takes one enabled step, and then finishes all unfinished calls. */
     private Action.Dependent<Twin> wholeCall() {
         return twin -> drawOrSkip(
-                arbitraries.enabledOps(twin.machine()), op -> transformers.following(OpText.brief(op), () -> wholeCallFrom(op)));
+                arbitraries.enabledOps(twin.machine()),
+                op -> transformers.following(OpText.brief(op), () -> wholeCallFrom(op)));
     }
 
     /**
@@ -198,7 +199,8 @@ final class MmActions {
 
     /** Adds actions that make a whole call on a range of pages in one step, which runs an optimised loop. */
     ActionChainArbitrary<Twin> withCallsOnRanges(ActionChainArbitrary<Twin> chains) {
-        return new RangeActions(bounds, call -> transformers.following(OpText.brief(call), () -> justStep(call))).addTo(chains);
+        return new RangeActions(bounds, call -> transformers.following(OpText.brief(call), () -> justStep(call)))
+                .addTo(chains);
     }
 
     /** The implementation saves its state and restores it, as it does in an exhaustive search. */

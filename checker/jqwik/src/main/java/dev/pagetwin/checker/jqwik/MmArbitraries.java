@@ -79,8 +79,11 @@ final class MmArbitraries {
         // The alphabet of a preset is all its operations, with one list for each kind.
         for (List<Op> opsOfKind : OPS_BY_PRESET.computeIfAbsent(preset, Preset::alphabet)) {
             List<Op> allowedOps = opsOfKind.stream().filter(allowed).toList();
-            List<Op> ordinaryOps = allowedOps.stream().filter(op -> !Weights.injectsFailure(op)).toList();
-            List<Op> failingOps = allowedOps.stream().filter(Weights::injectsFailure).toList();
+            List<Op> ordinaryOps = allowedOps.stream()
+                    .filter(op -> !Weights.injectsFailure(op))
+                    .toList();
+            List<Op> failingOps =
+                    allowedOps.stream().filter(Weights::injectsFailure).toList();
             addGroup(SUCCESSES_PER_FAILURE, ordinaryOps);
             addGroup(/* factor= */ 1, failingOps);
         }
@@ -137,7 +140,8 @@ final class MmArbitraries {
         // In three of four cases, the race comes just before the step writes the PTE. That finds the most bugs, since
         // it makes every earlier read of the PTE stale.
         Arbitrary<Boolean> beforeWrite = Arbitraries.frequency(Tuple.of(3, true), Tuple.of(1, false));
-        Arbitrary<PteRace> races = Combinators.combine(mappedAddresses.get(), beforeWrite, uniformBetween(1, MAX_PTE_ACCESSES))
+        Arbitrary<PteRace> races = Combinators.combine(
+                        mappedAddresses.get(), beforeWrite, uniformBetween(1, MAX_PTE_ACCESSES))
                 .as((at, isBeforeWrite, accessNumber) ->
                         new PteRace(accessTo(m, at), at.mm(), at.va(), isBeforeWrite, accessNumber));
         return enabledOps(m).map(ops -> Combinators.combine(ops, races).as(Raced::new));

@@ -73,7 +73,9 @@ final class RangeActions {
                 .withAction(40, actionDrawing(this::swapOut))
                 .withAction(25, actionDrawing(this::swapIn))
                 .withAction(8, actionDrawing(this::swapoff))
-                .withAction(16, actionDrawing(m -> Arbitraries.of(bounds.deviceIds()).map(Swapon::new)))
+                .withAction(
+                        16,
+                        actionDrawing(m -> Arbitraries.of(bounds.deviceIds()).map(Swapon::new)))
                 .withAction(18, actionDrawing(this::fork))
                 .withAction(18, actionDrawing(this::mremap))
                 .withAction(18, actionDrawing(this::mprotect))

@@ -39,7 +39,8 @@ record SearchRunExecutor(Predicate<Op> allowed, int maxSteps, Path reports) {
         Watchdog.watch(() -> {
             int done = 0;
             for (PlannedRun planned : runs) {
-                String activity = "run " + (done + 1) + " of " + runs.size() + ", " + planned.preset().name();
+                String activity = "run " + (done + 1) + " of " + runs.size() + ", "
+                        + planned.preset().name();
                 progress.at(activity, done, runs.size());
                 done++;
                 executeRun(planned, statistics);
@@ -55,8 +56,7 @@ record SearchRunExecutor(Predicate<Op> allowed, int maxSteps, Path reports) {
                 .limitedTo(Math.min(maxSteps, planned.maxSteps()));
         RandomSearch.FailingRun found = planned.execute(run);
         if (found != null) {
-            ChainSetup setup =
-                    new ChainSetup(planned.design(), found.preset(), planned.compare(), allowed, reports);
+            ChainSetup setup = new ChainSetup(planned.design(), found.preset(), planned.compare(), allowed, reports);
             throw new DivergenceError(setup, found.ops(), found.divergence(), List.of());
         }
         statistics.recordRunEnd(run.twin());

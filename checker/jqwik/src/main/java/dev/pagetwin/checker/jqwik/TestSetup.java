@@ -60,9 +60,11 @@ record TestSetup(LockstepChains settings) {
         // The draws are nested by hand, because jqwik never shrinks a chain that comes from flatMap.
         return random -> {
             Preset preset = anyPreset.next(random).value();
-            boolean isWide = makesBulkCalls() && MachineArbitraries.canWiden(preset) && random.nextInt(100) < PERCENT_WIDE;
-            Arbitrary<Preset> machines =
-                    isWide ? MachineArbitraries.wideVariants(preset, settings.design) : MachineArbitraries.variants(preset, settings.design);
+            boolean isWide =
+                    makesBulkCalls() && MachineArbitraries.canWiden(preset) && random.nextInt(100) < PERCENT_WIDE;
+            Arbitrary<Preset> machines = isWide
+                    ? MachineArbitraries.wideVariants(preset, settings.design)
+                    : MachineArbitraries.variants(preset, settings.design);
             Preset machine = machines.generator(genSize).next(random).value();
             MmArbitraries arbitraries =
                     arbitrariesByPreset.computeIfAbsent(preset, key -> new MmArbitraries(preset, settings.allowed));
@@ -172,7 +174,8 @@ record TestSetup(LockstepChains settings) {
     /** Requires a run in each preset that the test has named, and a step of each operation that the test allows. */
     private void requireFullCoverage(CoverageRequirements requirements) {
         List<Preset> namedPresets = hasNamedPresets() ? settings.presets : List.of();
-        List<OpKind> allowedKinds = Ops.KINDS.stream().filter(settings::allowsAnyStepOf).toList();
+        List<OpKind> allowedKinds =
+                Ops.KINDS.stream().filter(settings::allowsAnyStepOf).toList();
         requirements.requirePresetsAndOperations(namedPresets, allowedKinds);
     }
 }

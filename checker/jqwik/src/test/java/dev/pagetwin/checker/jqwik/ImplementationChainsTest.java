@@ -88,7 +88,8 @@ class ImplementationChainsTest {
         "zapOne, INVALIDATE"
     })
     void aHookThatALoopLeavesOutFailsAChain(String loop, Hook hook) {
-        Design broken = new StoreDesign("skipped-hook", /* canSaveAtUnmap= */ false, profile -> new SkippedHook(loop, hook));
+        Design broken =
+                new StoreDesign("skipped-hook", /* canSaveAtUnmap= */ false, profile -> new SkippedHook(loop, hook));
         assertThatThrownBy(() -> run(LockstepChains.ofBuiltIn(broken).strict(), TRIES))
                 .isInstanceOf(DivergenceError.class);
     }
@@ -97,7 +98,8 @@ class ImplementationChainsTest {
     @Test
     @Tag("slow")
     void theSameDesignPassesIfNoLoopLeavesOutAHook() {
-        Design whole = new StoreDesign("whole", /* canSaveAtUnmap= */ false, profile -> new SkippedHook("none", Hook.SAVE));
+        Design whole =
+                new StoreDesign("whole", /* canSaveAtUnmap= */ false, profile -> new SkippedHook("none", Hook.SAVE));
         assertThat(run(LockstepChains.ofBuiltIn(whole).strict(), FEW_TRIES)).hasSize(FEW_TRIES);
     }
 

@@ -15,8 +15,8 @@ import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.impl.arch.DesignHooks;
@@ -365,7 +365,8 @@ class LockstepChainsTest {
     void eachDesignOfAPropertyNeedsAChainAndItsOwnConditions() {
         ChainStatistics statistics = new ChainStatistics();
         Preset preset = Presets.get("tiny-swap");
-        List.of("mte", "mte-slab", "mte-compressed").forEach(name -> statistics.requirements().requireDesign(Designs.named(name)));
+        List.of("mte", "mte-slab", "mte-compressed")
+                .forEach(name -> statistics.requirements().requireDesign(Designs.named(name)));
         RunObserver first = statistics.recordRunStart("chain", Designs.named("mte"), preset);
         first.onStep(Machine.boot(preset.bounds()), preset.alphabet().get(0).get(0), Result.OK);
         first.onConditionChecked("savesTags", true);

@@ -119,8 +119,8 @@ class ReferenceSearchTest {
     void fixedCounterexamplesPass() {
         Path directory = Counterexamples.directory().resolve("fixed");
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", FailureReport.DEFAULT_DIRECTORY);
-        RunResult result =
-                check.run(context -> new FileCheck(null, Compare.STATE, context).run(CexFiles.listFilesBelow(directory)));
+        RunResult result = check.run(
+                context -> new FileCheck(null, Compare.STATE, context).run(CexFiles.listFilesBelow(directory)));
 
         assertThat(result.tests())
                 .filteredOn(TestResult::isSkipped)

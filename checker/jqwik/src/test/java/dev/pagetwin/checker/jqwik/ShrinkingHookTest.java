@@ -134,14 +134,16 @@ class ShrinkingHookTest {
     @EnumSource
     void aDivergenceDoesNotBecomeAnother(Wrapper wrapper) {
         assertThat(failure(wrapper, ShrinkingHookTest::diverge, ShrinkingHookTest::divergeOtherwise))
-                .contains("breaks " + BUG.committedCounterexample().divergence().broken().get(0));
+                .contains("breaks "
+                        + BUG.committedCounterexample().divergence().broken().get(0));
     }
 
     @ParameterizedTest
     @EnumSource
     void aDivergenceDoesNotBecomeAFailureOfTheUsersCode(Wrapper wrapper) {
         assertThat(failure(wrapper, ShrinkingHookTest::diverge, ShrinkingHookTest::failOtherwise))
-                .contains("breaks " + BUG.committedCounterexample().divergence().broken().get(0));
+                .contains("breaks "
+                        + BUG.committedCounterexample().divergence().broken().get(0));
     }
 
     @ParameterizedTest

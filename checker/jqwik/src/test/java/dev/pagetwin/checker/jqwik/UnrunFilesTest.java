@@ -79,7 +79,8 @@ class UnrunFilesTest {
     @Test
     void aContractThatTheBuildLeavesOutRunsNoFile() throws IOException {
         add("src/test/counterexamples/a.cex");
-        assertThat(UnusedTestFileFinder.findProblems(project, getClass(), List.of())).hasSize(1);
+        assertThat(UnusedTestFileFinder.findProblems(project, getClass(), List.of()))
+                .hasSize(1);
         assertThat(UnusedTestFileFinder.mayRunElsewhere(BothTest.class)).isFalse();
         assertThat(UnusedTestFileFinder.mayRunElsewhere(Watched.class))
                 .as("a class with an unusual name counts only if the user has chosen tests")

@@ -104,7 +104,8 @@ public final class BlockReservation {
      * @param pagesPerBlock the tag storage pages in a block
      * @param firstPfn the allocation's first PFN
      */
-    public record Question(String question, int regionStart, int regionPages, int pagesPerBlock, int order, int firstPfn) {
+    public record Question(
+            String question, int regionStart, int regionPages, int pagesPerBlock, int order, int firstPfn) {
         private Region region() {
             return BlockReservation.region(regionStart, regionPages, pagesPerBlock);
         }

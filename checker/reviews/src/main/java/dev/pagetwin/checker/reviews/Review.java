@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.reviews;
 
-import static dev.pagetwin.checker.reviews.Concern.passingOnceFixed;
 import static dev.pagetwin.checker.reviews.Concern.passingAsPosted;
+import static dev.pagetwin.checker.reviews.Concern.passingOnceFixed;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
@@ -39,7 +39,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param concerns the questions
  */
 public record Review(
-        String name, Design postedSeries, Design fixedSeries, List<Design> proposals, List<Design> alternatives, List<Concern> concerns) {
+        String name,
+        Design postedSeries,
+        Design fixedSeries,
+        List<Design> proposals,
+        List<Design> alternatives,
+        List<Concern> concerns) {
     /** The series that saves SPARC ADI tags across swap and migration. */
     private static final Review ADI = new Review(
             "adi",
@@ -67,7 +72,8 @@ public record Review(
                             .expectedToBreak(AdiDesign.POSTED, "tiny-adi-shmem", Compare.STATE, "NoLostTags"),
                     uncovering("THP split, then migration by PTE: are all saved tags freed?", "adi-split-leaks-tags"),
                     passingAsPosted("A PMD-mapped THP migrates: do its tags follow?", "NoLostTags", "tiny-adi-pmd"),
-                    passingAsPosted("A PMD-mapped THP is split: are saved tags freed?", "NoLeakedTagStorage", "tiny-adi-pmd")));
+                    passingAsPosted(
+                            "A PMD-mapped THP is split: are saved tags freed?", "NoLeakedTagStorage", "tiny-adi-pmd")));
 
     /**
      * The arm64 MTE swap series of 2020. Later kernels free the swap slot before they set the PTE, which breaks this
@@ -87,18 +93,22 @@ public record Review(
                     uncovering("Tags restored in the swap cache: are they saved again?", "mte-cached-forgets-drop"),
                     uncovering("The tags are restored twice: is it harmless?", "mte-2020-restores-over-newer-tags"),
                     passingOnceFixed("Readahead reads an unmapped page: are tags kept?", "NoLostTags", "tiny-pair"),
-                    passingOnceFixed("fork: does the child get the tags?", "ProgramReadsItsTags", "swap+fork@linux-5.10"),
+                    passingOnceFixed(
+                            "fork: does the child get the tags?", "ProgramReadsItsTags", "swap+fork@linux-5.10"),
                     passingOnceFixed(
                             "The slot is reused: are old saved tags replaced?",
                             "NoStaleTags",
                             "swap+mremap@linux-5.10"),
                     passingOnceFixed("Saving tags fails: are page and PTEs unchanged?", "NoLostTags", "tiny-pair"),
-                    passingOnceFixed("The swap entry is zapped: are saved tags freed?", "NoLeakedTagStorage", "tiny-pair"),
-                    passingOnceFixed("swapoff maps the page (unuse_pte): tags back?", "ProgramReadsItsTags", "fork+swapoff"),
+                    passingOnceFixed(
+                            "The swap entry is zapped: are saved tags freed?", "NoLeakedTagStorage", "tiny-pair"),
+                    passingOnceFixed(
+                            "swapoff maps the page (unuse_pte): tags back?", "ProgramReadsItsTags", "fork+swapoff"),
                     passingOnceFixed("mremap moves the swap entry: do its tags follow?", "NoLostTags", "tiny-mremap"),
                     passingOnceFixed(
                             "The page migrates: do its tags follow?", "NoLostTags", "swap+fork+migration@linux-5.10"),
-                    passingOnceFixed("shmem is swapped in without a PTE: tags restored?", "NoLostTags", "swapoff+shmem")));
+                    passingOnceFixed(
+                            "shmem is swapped in without a PTE: tags restored?", "NoLostTags", "swapoff+shmem")));
 
     /** The arm64 series for contiguous PTE mappings, in its version 2. */
     private static final Review CONTPTE = new Review(

@@ -218,7 +218,8 @@ public final class ReviewAnswerer {
      */
     private Answer searchAtRandom(SeededBug bug) {
         // The search takes random steps until the bug shows, or the budget is used up.
-        SeededBugSearch.SearchedBug caught = new SeededBugSearch(SEED, stop).findAndShrink(bug, bug.compare(), Limit.ofSteps(RANDOM_STEPS), Progress.NONE);
+        SeededBugSearch.SearchedBug caught = new SeededBugSearch(SEED, stop)
+                .findAndShrink(bug, bug.compare(), Limit.ofSteps(RANDOM_STEPS), Progress.NONE);
         return new Answer(
                 bug.design(),
                 Presets.get(bug.preset()),
@@ -231,7 +232,8 @@ public final class ReviewAnswerer {
     private static ExplorationSettings searchParameters(Design design, String name) {
         // fitting() adapts the preset to the design. The last argument lets the search treat states as equal if they
         // differ only in their numbering (symmetry reduction). That is valid if the design saves tags by swap slot.
-        return ExplorationSettings.wholePreset(DesignPresets.withProfileOfDesign(Presets.get(name), design), design, design.savesTagsBySlot());
+        return ExplorationSettings.wholePreset(
+                DesignPresets.withProfileOfDesign(Presets.get(name), design), design, design.savesTagsBySlot());
     }
 
     /** Runs a search, and turns its failure, if any, into a counterexample for the given bug. */
@@ -248,7 +250,9 @@ public final class ReviewAnswerer {
         ExplorationResult explored = explorer.apply(question);
         // The steps that lead to a failure, or null if the search has found none.
         List<Op> failing = explored.failingSteps();
-        Counterexample cex = failing == null ? null : ExhaustiveTraceSimplifier.toCounterexample(design, explored.compareForReplay(), bug, preset, failing);
+        Counterexample cex = failing == null
+                ? null
+                : ExhaustiveTraceSimplifier.toCounterexample(design, explored.compareForReplay(), bug, preset, failing);
         long statesVisited = explored.outcome().distinct();
         return new Answer(design, preset, statesVisited, whyIncomplete(explored), cex);
     }

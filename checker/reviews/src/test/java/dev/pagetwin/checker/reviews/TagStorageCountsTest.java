@@ -216,7 +216,8 @@ class TagStorageCountsTest {
         everywhere(POWERS, (block, order, first) -> {
             int unreserved = Math.max(
                     (1 << order)
-                            - V3.rangeIn(reserved(V3, 0, block, order, first).region).count(first, 1 << order)
+                            - V3.rangeIn(reserved(V3, 0, block, order, first).region)
+                                            .count(first, 1 << order)
                                     * Region.RATIO
                                     * block,
                     0);

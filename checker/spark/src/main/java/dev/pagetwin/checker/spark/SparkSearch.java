@@ -2,10 +2,10 @@ package dev.pagetwin.checker.spark;
 
 import dev.pagetwin.checker.model.explore.engine.ParentLookup;
 import dev.pagetwin.checker.model.explore.engine.ProgressListener;
+import dev.pagetwin.checker.model.explore.engine.SearchCoordinator;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
 import dev.pagetwin.checker.model.explore.engine.Slice;
 import dev.pagetwin.checker.model.explore.engine.SliceWorker;
-import dev.pagetwin.checker.model.explore.engine.SearchCoordinator;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,8 +79,8 @@ final class SparkSearch {
         SliceWorker work = Workers.borrow(order);
         JavaRDD<Slice> before = spark.parallelize(
                 IntStream.range(0, order.slices()).mapToObj(work::emptySlice).toList(), order.slices());
-        JavaPairRDD<Long, long[]> messages =
-                spark.parallelizePairs(work.initialMessages().stream().map(Tasks::pair).toList(), /* numSlices= */ 1);
+        JavaPairRDD<Long, long[]> messages = spark.parallelizePairs(
+                work.initialMessages().stream().map(Tasks::pair).toList(), /* numSlices= */ 1);
         Workers.release(order, work);
         // The slices of the previous level, which stay cached until the next level is built.
         List<JavaRDD<Slice>> cached = List.of();
@@ -123,7 +123,8 @@ final class SparkSearch {
      * Spark from recomputing all levels after a failure. The parent links are saved at every level. The slices are
      * large, and so are saved only now and then.
      */
-    private JavaRDD<Slice> acceptLevel(JavaRDD<Slice> before, JavaPairRDD<Long, long[]> messages, SearchCoordinator search) {
+    private JavaRDD<Slice> acceptLevel(
+            JavaRDD<Slice> before, JavaPairRDD<Long, long[]> messages, SearchCoordinator search) {
         JavaRDD<Slice> next = before.zipPartitions(
                         messages.repartitionAndSortWithinPartitions(new BySlice(order.slices())),
                         new Tasks.Accept(order))

@@ -8,9 +8,9 @@ import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.PairModel;
 import dev.pagetwin.checker.model.explore.PairModelSource;
-import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.explore.engine.ProgressListener;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
@@ -81,8 +81,8 @@ class CountsOnSparkTest {
         "tiny-shmem-mremap, false"
     })
     void aPresetHasTheSameCountsAsLocally(String preset, boolean withReference) throws IOException {
-        ExplorationSettings question =
-                ExplorationSettings.wholePreset(Presets.get(preset), withReference ? Designs.reference() : null, /* symmetry= */ true);
+        ExplorationSettings question = ExplorationSettings.wholePreset(
+                Presets.get(preset), withReference ? Designs.reference() : null, /* symmetry= */ true);
         ExplorationResult spark = answer(question, null, localSpark.cluster());
         assertThat(spark.isExhausted()).isTrue();
         assertThat(spark.outcome())
@@ -93,7 +93,8 @@ class CountsOnSparkTest {
     @Test
     void theNumberOfShardsChangesNoCount() throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named("tiny-unmap"));
-        ExplorationSettings question = ExplorationSettings.wholePreset(preset, Designs.reference(), /* symmetry= */ true);
+        ExplorationSettings question =
+                ExplorationSettings.wholePreset(preset, Designs.reference(), /* symmetry= */ true);
         String local = Exploration.run(question, Options.defaults()).outcome().toString();
         localSpark.close();
         for (int shards : new int[] {1, 2, 5}) {
@@ -108,7 +109,8 @@ class CountsOnSparkTest {
     @Test
     void aDeadlockHasTheSameTraceAsLocally() throws IOException {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("migration-waits-for-swap-fault"));
-        ExplorationSettings question = ExplorationSettings.wholePreset(Presets.get(bug.preset()), bug.design(), /* symmetry= */ true)
+        ExplorationSettings question = ExplorationSettings.wholePreset(
+                        Presets.get(bug.preset()), bug.design(), /* symmetry= */ true)
                 .onlyMatching(bug::isShownBy)
                 .withDepthLimit(bug.shortest() + 4);
         ExplorationResult spark = answer(question, bug.id(), localSpark.cluster());

@@ -9,8 +9,8 @@ import dev.pagetwin.checker.common.cluster.ClusterOptions;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.explore.PairModelSource;
 import dev.pagetwin.checker.model.explore.ExplorationSettings;
+import dev.pagetwin.checker.model.explore.PairModelSource;
 import dev.pagetwin.checker.model.explore.engine.ModelSource;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.explore.engine.ProgressListener;
@@ -73,7 +73,14 @@ class TwoWorkersTest {
     private static PairModelSource recipe(String preset, @Nullable String bug) {
         DesignName reference = new DesignName(null, Designs.reference().name(), List.of());
         DesignName design = bug == null ? reference : new DesignName(bug, "", List.of());
-        return new PairModelSource(preset, design, reference, /* symmetry= */ true, ExplorationSettings.NO_DEPTH_LIMIT, Long.MAX_VALUE, bug);
+        return new PairModelSource(
+                preset,
+                design,
+                reference,
+                /* symmetry= */ true,
+                ExplorationSettings.NO_DEPTH_LIMIT,
+                Long.MAX_VALUE,
+                bug);
     }
 
     private static String searchLocally(ModelSource source) throws IOException {

@@ -52,7 +52,8 @@ public final class FullSizeBenchmark {
         boolean hasLayoutAndSizes = args.length >= 2 && args[0].matches("fresh|aged") && args[1].matches(SIZE_LIST);
         if (!hasLayoutAndSizes || !BenchmarkProcess.OPERATIONS.containsAll(operations)) {
             System.err.println("full-size.sh: found '" + String.join(" ", args)
-                    + "', expected fresh or aged, sizes in MiB such as 256,1024, and any of " + BenchmarkProcess.OPERATIONS);
+                    + "', expected fresh or aged, sizes in MiB such as 256,1024, and any of "
+                    + BenchmarkProcess.OPERATIONS);
             System.exit(2);
         }
         boolean isAged = args[0].equals("aged");
@@ -76,7 +77,8 @@ public final class FullSizeBenchmark {
     private static int compareWithSpecification() {
         int addresses = 0;
         for (String operation : BenchmarkProcess.OPERATIONS) {
-            addresses += compareWithSpecification(operation, /* isAged= */ false) + compareWithSpecification(operation, /* isAged= */ true);
+            addresses += compareWithSpecification(operation, /* isAged= */ false)
+                    + compareWithSpecification(operation, /* isAged= */ true);
         }
         return addresses;
     }
@@ -148,7 +150,8 @@ public final class FullSizeBenchmark {
         return new Sample(nanos, heapAfter - heapBefore);
     }
 
-    private static BenchmarkProcess prepareProcess(IntFunction<MemoryManager> newManager, String operation, int pages, boolean isAged) {
+    private static BenchmarkProcess prepareProcess(
+            IntFunction<MemoryManager> newManager, String operation, int pages, boolean isAged) {
         BenchmarkProcess process = new BenchmarkProcess(newManager.apply(pages), pages, isAged);
         process.prepare(operation);
         return process;

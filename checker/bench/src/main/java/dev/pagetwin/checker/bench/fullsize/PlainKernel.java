@@ -32,7 +32,8 @@ final class PlainKernel implements MemoryManager {
     @Override
     public void mmap(int mm, int va, int len, boolean mte) {
         for (int i = va; i < va + len; i++) {
-            PlainVma vma = new PlainVma(/* readable= */ true, /* writable= */ true, mte, /* locked= */ false, /* offset= */ null);
+            PlainVma vma = new PlainVma(
+                    /* readable= */ true, /* writable= */ true, mte, /* locked= */ false, /* offset= */ null);
             PlainVma previous = memory.vmasOf(mm).put(i, vma);
             require(previous == null);
         }

@@ -127,8 +127,8 @@ final class PlainSwap {
             page.clearTags();
         }
         page.mappings++;
-        Present readOnly = new Present(
-                pfn, /* writable= */ false, /* tagged= */ vma.mte(), /* dirty= */ false, /* young= */ true);
+        Present readOnly =
+                new Present(pfn, /* writable= */ false, /* tagged= */ vma.mte(), /* dirty= */ false, /* young= */ true);
         memory.pageTableOf(mm).put(va, readOnly);
     }
 

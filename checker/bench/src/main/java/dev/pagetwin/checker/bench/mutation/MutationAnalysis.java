@@ -57,7 +57,8 @@ final class MutationAnalysis {
             List<RecordedTest> recorded = new ArrayList<>();
             for (MutationTarget.Test test : group.tests()) {
                 String testName = group.name() + " #" + recorded.size();
-                recorded.add(RecordedTest.runAndRecord(testName, test, mutants.all().size()));
+                recorded.add(
+                        RecordedTest.runAndRecord(testName, test, mutants.all().size()));
             }
             groups.add(new RecordedGroup(recorded, group.isSampled()));
         }

@@ -50,7 +50,8 @@ public final class SeededBugSearchScore {
         RandomSearch search = new RandomSearch(schedule, BatchWorkers.threads(1));
         RandomSearch.FailingRun failure = search.run(seed, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE);
         String presetName = failure == null ? "-" : failure.preset().name();
-        System.out.println(bug.id() + "\t" + presetName + "\t" + search.coverage().steps());
+        System.out.println(
+                bug.id() + "\t" + presetName + "\t" + search.coverage().steps());
         return failure != null;
     }
 }

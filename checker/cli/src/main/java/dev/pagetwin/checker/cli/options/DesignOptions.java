@@ -2,9 +2,9 @@ package dev.pagetwin.checker.cli.options;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.design.DebuggerReplay;
 import dev.pagetwin.checker.design.DesignClassPath;
 import dev.pagetwin.checker.design.DesignSource;
-import dev.pagetwin.checker.design.DebuggerReplay;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.check.ClusterAndDesignName;
@@ -237,7 +237,9 @@ public final class DesignOptions {
      */
     public void rehearse(List<Path> files) {
         if (names.size() == 1 && !isBuiltIn(singleName())) {
-            DebuggerReplay.replayInAdvance(() -> UserDesign.loadWithoutLeakCheck(className(), runtimeClasspath(), /* testLoader= */ null), files);
+            DebuggerReplay.replayInAdvance(
+                    () -> UserDesign.loadWithoutLeakCheck(className(), runtimeClasspath(), /* testLoader= */ null),
+                    files);
         }
     }
 

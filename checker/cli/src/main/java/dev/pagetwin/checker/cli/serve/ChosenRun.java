@@ -7,8 +7,8 @@ import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.explain.CounterexampleDrafts;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.script.steps.FinishKeyword;
-import dev.pagetwin.checker.model.script.steps.StepCandidates;
 import dev.pagetwin.checker.model.script.steps.RejectedStepAdvice;
+import dev.pagetwin.checker.model.script.steps.StepCandidates;
 import dev.pagetwin.checker.model.script.steps.Transcript;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -263,7 +263,8 @@ final class ChosenRun {
     /** The failure, with all steps. Call only if the run {@link #hasFailed}. */
     Counterexample counterexample() {
         // byHand builds the counterexample from the user's steps as they are, without searching or shrinking.
-        Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(servedModel.design(), compare(), servedModel.bug(), servedModel.bounds(), run.recorded());
+        Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(
+                servedModel.design(), compare(), servedModel.bug(), servedModel.bounds(), run.recorded());
         return cex.withDescription(cex.description(), servedModel.seededBugExplanation());
     }
 

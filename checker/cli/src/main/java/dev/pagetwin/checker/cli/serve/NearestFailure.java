@@ -52,7 +52,8 @@ record NearestFailure(@Nullable ChosenRun failingRun, String message) {
         Search search = new Search(moves, selectedPage, maxRuns, progress, stop);
         ChosenRun failed = search.findShortestFailure(run);
         if (failed == null) {
-            String addresses = selectedPage.nearbyAddresses().stream().map(Va::symbol).collect(Collectors.joining(", "));
+            String addresses =
+                    selectedPage.nearbyAddresses().stream().map(Va::symbol).collect(Collectors.joining(", "));
             String message = search.describeProgress() + ", with the " + moves.noun() + "s at " + addresses
                     + ". Of the runs that leave the specification in one state, only the first went on.";
             return new NearestFailure(/* failingRun= */ null, message);

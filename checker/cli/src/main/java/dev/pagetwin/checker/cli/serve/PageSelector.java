@@ -70,7 +70,8 @@ final class PageSelector {
         // PTEs have the bit PTE_CONT.
         Predicate<SelectedPage> hasTornContpteBlock = page -> Projection.hasMixedContBits(end, page.mm(), page.va());
         Predicate<SelectedPage> addressDiffers =
-                page -> isInFirstDifference.test(page.mm().symbol()) && isInFirstDifference.test(page.va().symbol());
+                page -> isInFirstDifference.test(page.mm().symbol())
+                        && isInFirstDifference.test(page.va().symbol());
         Predicate<SelectedPage> frameOrSlotDiffers =
                 page -> frameAndSlot(page, page.machine()).stream().anyMatch(isInFirstDifference);
         Predicate<SelectedPage> formerFrameOrSlotDiffers =

@@ -71,8 +71,8 @@ public record ServedModel(
         boolean isStepFile = StepFileRunner.isStepFile(input);
         if (isStepFile) {
             // A step file may omit arguments, so run it to learn its exact steps and its machine.
-            LiveRun run =
-                    TakenSteps.parseAndRun(input.name(), input.bytes(), design, compare).run();
+            LiveRun run = TakenSteps.parseAndRun(input.name(), input.bytes(), design, compare)
+                    .run();
             return openRun(new SizedRun(run.machine().bounds(), List.copyOf(run.ops())), design, compare);
         }
         return openCounterexample(input, selected, compare).validated().enlarged();

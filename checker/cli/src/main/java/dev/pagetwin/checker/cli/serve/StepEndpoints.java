@@ -84,7 +84,11 @@ final class StepEndpoints {
             case "" -> sendPage(exchange, query);
             case "next" -> {
                 ChosenRun run = replay(query);
-                send(exchange, HTTP_OK, HTML, ServedPages.nextStepsFragment(run, PageSelector.select(run, query.selectedPageName()), query));
+                send(
+                        exchange,
+                        HTTP_OK,
+                        HTML,
+                        ServedPages.nextStepsFragment(run, PageSelector.select(run, query.selectedPageName()), query));
             }
             case "take" -> {
                 ChosenRun run = replay(query);

@@ -49,7 +49,8 @@ record BrokenProperty(String name, String sentence, Counterexample cex) {
         return kinds;
     }
 
-    private static BrokenProperty withClearestCounterexample(String name, String sentence, Map<String, Counterexample> files) {
+    private static BrokenProperty withClearestCounterexample(
+            String name, String sentence, Map<String, Counterexample> files) {
         List<BrokenProperty> candidates = new ArrayList<>();
         for (Counterexample cex : files.values()) {
             if (cex.divergence().broken().contains(name)) {

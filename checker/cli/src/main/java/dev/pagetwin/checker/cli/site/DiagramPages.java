@@ -36,8 +36,7 @@ final class DiagramPages {
     private final Flowcharts charts;
 
     /** A diagram, with the lines of its introduction and of its source in the Mermaid language. */
-    record DiagramView(
-            Diagram diagram, List<String> introduction, List<String> mermaid, List<ArrowView> arrows) {}
+    record DiagramView(Diagram diagram, List<String> introduction, List<String> mermaid, List<ArrowView> arrows) {}
 
     /**
      * An arrow, with the operations that cause it.
@@ -99,7 +98,9 @@ final class DiagramPages {
                 arrow,
                 charts.releasesThatTook(arrow, ANY_OPERATION),
                 evidence,
-                charts.tracesByImportance(arrow).stream().map(this::addOperation).toList());
+                charts.tracesByImportance(arrow).stream()
+                        .map(this::addOperation)
+                        .toList());
     }
 
     /** Adds the pages for one operation that causes an arrow: its shortest run, and its rule. */
@@ -114,7 +115,8 @@ final class DiagramPages {
                 arrow.diagram());
         List<String> steps =
                 trace.steps().stream().map(op -> Ops.kindOf(op).name()).toList();
-        return new OperationView(rulePages.addRuleOnce(trace.operation()), trace, page, steps, charts.releasesThatTook(arrow, name));
+        return new OperationView(
+                rulePages.addRuleOnce(trace.operation()), trace, page, steps, charts.releasesThatTook(arrow, name));
     }
 
     /** Adds the page of a run. Each step is annotated with the arrows that it takes in the diagram. */
@@ -145,7 +147,8 @@ final class DiagramPages {
             List<String> row = new ArrayList<>(List.of(diagram.title(), String.valueOf(arrows.size())));
             for (SeenOnLinux kernel : charts.kernels()) {
                 long seen = arrows.stream()
-                        .filter(arrow -> charts.kernelsThatTook(arrow, ANY_OPERATION).contains(kernel))
+                        .filter(arrow ->
+                                charts.kernelsThatTook(arrow, ANY_OPERATION).contains(kernel))
                         .count();
                 // whyNotCompared() gives a reason only for a diagram that is never compared with real kernels.
                 boolean isComparedWithLinux = diagram.whyNotCompared().isEmpty();

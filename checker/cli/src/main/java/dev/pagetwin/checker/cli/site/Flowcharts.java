@@ -42,7 +42,9 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
 
     /** The releases of {@link #kernelsThatTook}, such as "6.12, 7.3"; empty if there are none. */
     String releasesThatTook(Arrow arrow, String operation) {
-        return kernelsThatTook(arrow, operation).stream().map(SeenOnLinux::release).collect(Collectors.joining(", "));
+        return kernelsThatTook(arrow, operation).stream()
+                .map(SeenOnLinux::release)
+                .collect(Collectors.joining(", "));
     }
 
     /**
@@ -55,8 +57,8 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
                 .sorted(Comparator.comparing(ArrowTrace::isSparcAdi)
                         .thenComparing(
                                 trace -> !Preset.CORE.contains(trace.operation().path()))
-                        .thenComparing(
-                                trace -> kernelsThatTook(arrow, trace.operation().name()).isEmpty())
+                        .thenComparing(trace ->
+                                kernelsThatTook(arrow, trace.operation().name()).isEmpty())
                         .thenComparingInt(trace -> trace.steps().size()))
                 .toList();
     }
@@ -72,7 +74,8 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
         for (Arrow arrow : inDrawingOrder(traces.arrows(diagram))) {
             boolean isComparedWithLinux =
                     !kernels.isEmpty() && diagram.whyNotCompared().isEmpty();
-            boolean dotted = isComparedWithLinux && kernelsThatTook(arrow, Sighting.ANY).isEmpty();
+            boolean dotted =
+                    isComparedWithLinux && kernelsThatTook(arrow, Sighting.ANY).isEmpty();
             text.append("    " + arrow.from().id() + (dotted ? " -.->" : " -->"));
             text.append("|\"" + label(arrow) + "\"| " + arrow.to().id() + "\n");
         }

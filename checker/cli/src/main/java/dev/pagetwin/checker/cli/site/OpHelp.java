@@ -22,7 +22,8 @@ public final class OpHelp {
         String arguments = kind.args().stream()
                 .map(arg -> arg.name() + "=" + values(arg, bounds))
                 .collect(Collectors.joining(" "));
-        return List.of(kind.name() + " (" + Output.lowerCaseName(kind.actor()) + ")" + function, meaning(kind), arguments);
+        return List.of(
+                kind.name() + " (" + Output.lowerCaseName(kind.actor()) + ")" + function, meaning(kind), arguments);
     }
 
     private static String values(OpKind.Arg arg, Bounds bounds) {

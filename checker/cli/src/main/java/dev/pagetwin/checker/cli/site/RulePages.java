@@ -75,7 +75,8 @@ final class RulePages {
                 .filter(trace -> trace.operation() == operation)
                 .map(ArrowTrace::arrow)
                 .toList();
-        pages.addFromTemplate("rules/" + operation + ".html", "rule", operation.name(), Map.of("rule", rule, "arrows", arrows));
+        pages.addFromTemplate(
+                "rules/" + operation + ".html", "rule", operation.name(), Map.of("rule", rule, "arrows", arrows));
         return rule;
     }
 

@@ -56,7 +56,8 @@ public final class SpecSite {
 
     private SpecSite(Progress progress) {
         charts = new Flowcharts(ArrowTraces.readRecorded(), LinuxFindings.allRecordings());
-        pages = new SitePages(progress, /* isComparedWithLinux= */ !charts.kernels().isEmpty());
+        pages = new SitePages(
+                progress, /* isComparedWithLinux= */ !charts.kernels().isEmpty());
         rulePages = new RulePages(pages, charts);
         diagramPages = new DiagramPages(pages, rulePages, charts);
     }
@@ -68,8 +69,7 @@ public final class SpecSite {
         site.pages.addAsset("mermaid.min.js", Flowcharts.mermaidScript());
         site.pages.addAsset("site.js", Resource.text(SpecSite.class, "site.js"));
         site.pages.addAsset(
-                "site.css",
-                Resource.text(SpecSite.class, "drawing.css") + Resource.text(SpecSite.class, "site.css"));
+                "site.css", Resource.text(SpecSite.class, "drawing.css") + Resource.text(SpecSite.class, "site.css"));
         return site.pages.contentByPath();
     }
 
@@ -82,8 +82,10 @@ public final class SpecSite {
     private void addIndex() {
         Map<String, Object> templateData = new HashMap<>();
         templateData.put(
-                "diagrams", Stream.of(Diagram.values()).map(diagramPages::addDiagram).toList());
-        templateData.put("chapters", Ops.CHAPTERS.stream().map(rulePages::addChapter).toList());
+                "diagrams",
+                Stream.of(Diagram.values()).map(diagramPages::addDiagram).toList());
+        templateData.put(
+                "chapters", Ops.CHAPTERS.stream().map(rulePages::addChapter).toList());
         // The core specifications: each is a small, separate model of one subject.
         for (Class<?> core : List.of(TaggedSwap.class, ContpteBlocks.class, DynamicTagStorage.class)) {
             rulePages.addSource(core.getSimpleName());

@@ -41,7 +41,9 @@ class ChosenRunTest {
     private static ChosenRun before(String bug, int lastSteps) {
         ServedModel opening = ServedModel.openFile(Path.of(bug), null, Compare.STATE);
         ChosenRun run = new ChosenRun(opening, opening.compare());
-        opening.initialSteps().subList(0, opening.initialSteps().size() - lastSteps).forEach(run::take);
+        opening.initialSteps()
+                .subList(0, opening.initialSteps().size() - lastSteps)
+                .forEach(run::take);
         return run;
     }
 

@@ -59,7 +59,8 @@ class SpecPagesTest {
 
     @Test
     void aPartWithoutAnEndDoesNotSwallowTheTextAfterIt() {
-        assertThatThrownBy(() -> SpecMarkdown.updated("<!-- generated: overview -->\nprose\n", ArrowTraces.readRecorded()))
+        assertThatThrownBy(
+                        () -> SpecMarkdown.updated("<!-- generated: overview -->\nprose\n", ArrowTraces.readRecorded()))
                 .hasMessageContaining("no place for the diagram");
     }
 

@@ -70,8 +70,9 @@ public final class JunitXml {
     }
 
     private static String count(List<TestResult> cases, String element) {
-        return String.valueOf(
-                cases.stream().filter(test -> resultElement(test).equals(element)).count());
+        return String.valueOf(cases.stream()
+                .filter(test -> resultElement(test).equals(element))
+                .count());
     }
 
     /** The child element that marks a test case's result; empty for a pass, which has none. */

@@ -77,7 +77,8 @@ public record RunReport(String command, RunResult result) {
         }
         int omitted = withoutCounterexample - FAILURES_SHOWN;
         if (omitted > 0) {
-            String whereToLook = result.hasCompleteReport() ? " in the complete report" : "; --json lists every failure";
+            String whereToLook =
+                    result.hasCompleteReport() ? " in the complete report" : "; --json lists every failure";
             addParagraph(lines, List.of("and " + omitted + " more" + whereToLook));
         }
     }
@@ -202,8 +203,8 @@ public record RunReport(String command, RunResult result) {
             return customRenderer.apply(result.verdictLine());
         }
         List<List<String>> rows = result.tests().stream()
-                .map(test ->
-                        List.of(test.name(), test.text(), test.html() == null ? test.detail() : "see " + pageFileName(test)))
+                .map(test -> List.of(
+                        test.name(), test.text(), test.html() == null ? test.detail() : "see " + pageFileName(test)))
                 .toList();
         List<RunPage.Section> sections = new ArrayList<>(RunPage.Section.ofOutcomes(result.tests()));
         sections.add(new RunPage.Section(

@@ -26,7 +26,8 @@ public final class CallGuards {
             new CallGuard(System.class, "exit", call -> exit(call.name())),
             new CallGuard(Runtime.class, "exit|halt", call -> exit(call.name())));
 
-    static final List<CallGuard> ALL = Stream.of(EXITS, LockGuards.GUARDS, WaitGuards.GUARDS, NondeterminismGuards.GUARDS)
+    static final List<CallGuard> ALL = Stream.of(
+                    EXITS, LockGuards.GUARDS, WaitGuards.GUARDS, NondeterminismGuards.GUARDS)
             .flatMap(List::stream)
             .toList();
 
@@ -62,7 +63,9 @@ public final class CallGuards {
         Object call(Object[] arguments) throws Throwable {
             GuardedCall call = new GuardedCall(method, original, Arrays.asList(arguments), place);
             // If the user's subclass overrides the method, the call goes to the user's code and needs no guard.
-            return call.isImplementedByUser() ? call.proceed() : guard.replacement().run(call);
+            return call.isImplementedByUser()
+                    ? call.proceed()
+                    : guard.replacement().run(call);
         }
     }
 

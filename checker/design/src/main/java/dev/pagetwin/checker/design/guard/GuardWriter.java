@@ -76,7 +76,8 @@ public final class GuardWriter extends ClassVisitor {
     public MethodVisitor visitMethod(
             int access, String name, String descriptor, String signature, String[] exceptions) {
         // Each visitor passes its output to the next one, so the chain is built from its end.
-        MethodVisitor counting = new WorkCountingVisitor(super.visitMethod(access, name, descriptor, signature, exceptions));
+        MethodVisitor counting =
+                new WorkCountingVisitor(super.visitMethod(access, name, descriptor, signature, exceptions));
         boolean hasInvokeDynamic = original.readUnsignedShort(MAJOR_VERSION_OFFSET) >= Opcodes.V1_7;
         if (!hasInvokeDynamic) {
             return counting;
@@ -140,7 +141,11 @@ public final class GuardWriter extends ClassVisitor {
             local += parameter.getSize();
         }
         body.visitMethodInsn(
-                AsmHandles.invokeOpcode(method), method.getOwner(), method.getName(), method.getDesc(), method.isInterface());
+                AsmHandles.invokeOpcode(method),
+                method.getOwner(),
+                method.getName(),
+                method.getDesc(),
+                method.isInterface());
         body.visitInsn(Type.getReturnType(descriptor).getOpcode(Opcodes.IRETURN));
         // ASM computes the real sizes.
         body.visitMaxs(0, 0);

@@ -29,7 +29,8 @@ final class MonitorReportingVisitor extends MethodVisitor {
     private final boolean isHook;
     private int line;
 
-    MonitorReportingVisitor(MethodVisitor next, String className, String sourceFile, int access, String name, String descriptor) {
+    MonitorReportingVisitor(
+            MethodVisitor next, String className, String sourceFile, int access, String name, String descriptor) {
         super(Opcodes.ASM9, next);
         this.className = className;
         this.sourceFile = sourceFile;

@@ -33,7 +33,8 @@ final class StaticLockWait {
                 idleSamples++;
             }
             if (idleSamples == IDLE_SAMPLES_UNTIL_ABANDONED) {
-                throw NondeterminismGuards.refuse("another run has left a static lock held; keep all state in instance fields");
+                throw NondeterminismGuards.refuse(
+                        "another run has left a static lock held; keep all state in instance fields");
             }
         }
     }

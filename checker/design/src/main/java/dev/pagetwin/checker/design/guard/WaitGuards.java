@@ -48,7 +48,10 @@ final class WaitGuards {
                     Semaphore.class,
                     "acquire.*|tryAcquire\\(I?J.*",
                     (semaphore, call) -> semaphore.availablePermits() >= call.intArgumentOrOne()),
-            new CallGuard(AbstractQueuedSynchronizer.class, "acquire(Shared)?(Interruptibly)?", WaitGuards::acquireOwnSynchronizer),
+            new CallGuard(
+                    AbstractQueuedSynchronizer.class,
+                    "acquire(Shared)?(Interruptibly)?",
+                    WaitGuards::acquireOwnSynchronizer),
             blocksUnless(CountDownLatch.class, "await", (latch, call) -> latch.getCount() == 0),
             blocksUnless(
                     CyclicBarrier.class, "await", (barrier, call) -> barrier.getParties() == 1 || barrier.isBroken()),
@@ -101,7 +104,9 @@ final class WaitGuards {
     private static <T extends Object> CallGuard blocksUnless(
             Class<T> type, String methods, BiPredicate<T, GuardedCall> ready) {
         return new CallGuard(
-                type, methods, call -> ready.test(type.cast(call.receiver()), call) ? call.proceed() : hangOrTimeOut(call));
+                type,
+                methods,
+                call -> ready.test(type.cast(call.receiver()), call) ? call.proceed() : hangOrTimeOut(call));
     }
 
     /** Handles a call that would block: reports a hang, or lets the call time out at once if it has a timeout. */

@@ -102,7 +102,8 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
             leakRule.reportLeaks(design, kernel, trylockHasFailed, report);
             // After a failed trylock the design may have deferred its frees, so leftovers prove nothing.
             if (!trylockHasFailed) {
-                leakRule.fieldsWithUnexplainedObjects(design, kernel).forEach(field -> fieldsWithLeftovers.add(field.getName()));
+                leakRule.fieldsWithUnexplainedObjects(design, kernel)
+                        .forEach(field -> fieldsWithLeftovers.add(field.getName()));
             }
         }
     }
@@ -153,7 +154,8 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
                 throw new Unsupported(design.getClass().getName()
                         + ": cannot copy a superclass from the JDK; implement canSave, save and load");
             }
-            copier = new FieldCopier(design, analysis.copiedFields(), kernel.tagAccess(), services, analysis.userClasses());
+            copier = new FieldCopier(
+                    design, analysis.copiedFields(), kernel.tagAccess(), services, analysis.userClasses());
         }
         return copier;
     }

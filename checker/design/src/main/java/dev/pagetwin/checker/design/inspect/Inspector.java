@@ -118,7 +118,8 @@ public final class Inspector {
      * @param services the kernel's objects to which the design may refer. They are not copied with the design
      */
     public void attach(Kernel kernel, DesignHooks design, List<Object> services) {
-        InspectedDesign inspected = new InspectedDesign(analysis, fieldsWithLeftovers, failuresOutsideSteps, kernel, design, services);
+        InspectedDesign inspected =
+                new InspectedDesign(analysis, fieldsWithLeftovers, failuresOutsideSteps, kernel, design, services);
         kernel.setDesignState(inspected);
         kernel.tagAccess().findLostBuffersBy(inspected::hasLostAnyBuffer);
         // The kernel may let a hook read stale page flags, as in a race, unless the hook has taken a lock of its own. A
@@ -157,7 +158,8 @@ public final class Inspector {
                         ? List.of("the design saves no tags, so no leaks were looked for in its fields")
                         : leakRule.notes());
         notes.addAll(notTestedRemarks());
-        List<String> propertyNames = Stream.concat(analysis.alwaysMethods().names().stream(), analysis.sometimesMethods().names().stream())
+        List<String> propertyNames = Stream.concat(
+                        analysis.alwaysMethods().names().stream(), analysis.sometimesMethods().names().stream())
                 .toList();
         if (!propertyNames.isEmpty()) {
             notes.add("the design's own properties: " + String.join(", ", propertyNames));
@@ -179,7 +181,8 @@ public final class Inspector {
         List<Field> checkedOnlyByDesign = new ArrayList<>(fieldsWithPossibleLeaks());
         checkedOnlyByDesign.removeAll(fieldsWithoutLeakCheck());
         if (!checkedOnlyByDesign.isEmpty()) {
-            reservations.add("leaks in " + LeakRule.names(checkedOnlyByDesign) + " that the design's leakedTags misses");
+            reservations.add(
+                    "leaks in " + LeakRule.names(checkedOnlyByDesign) + " that the design's leakedTags misses");
         }
         reservations.addAll(knownLeaks());
         return reservations;
@@ -191,8 +194,8 @@ public final class Inspector {
         if (leakRule == null || leakRule.fieldsLeakingInTrials().isEmpty()) {
             return List.of();
         }
-        return List.of("a leak in " + LeakRule.names(leakRule.fieldsLeakingInTrials()) + ", which shows with " + SwapWorkload.PAGES
-                + " pages in swap");
+        return List.of("a leak in " + LeakRule.names(leakRule.fieldsLeakingInTrials()) + ", which shows with "
+                + SwapWorkload.PAGES + " pages in swap");
     }
 
     /**
@@ -203,8 +206,8 @@ public final class Inspector {
         List<String> untested = new ArrayList<>(failuresOutsideSteps);
         List<Field> fieldsWithoutLeakCheck = fieldsWithoutLeakCheck();
         if (!fieldsWithoutLeakCheck.isEmpty()) {
-            untested.add("leaks in " + LeakRule.names(fieldsWithoutLeakCheck) + " cannot be judged without a leakedTags in "
-                    + designClass.getSimpleName());
+            untested.add("leaks in " + LeakRule.names(fieldsWithoutLeakCheck)
+                    + " cannot be judged without a leakedTags in " + designClass.getSimpleName());
         }
         return untested;
     }

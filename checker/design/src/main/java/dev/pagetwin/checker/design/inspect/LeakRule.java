@@ -108,7 +108,8 @@ record LeakRule(
                 .filter(field -> !fieldsWithLimits.contains(field) && !fieldsThatCanHideLeaks.contains(field))
                 .toList();
         if (!fieldsThatDoNotGrow.isEmpty()) {
-            notes.add("no leaks were looked for in these fields, which do not grow with swap: " + names(fieldsThatDoNotGrow));
+            notes.add("no leaks were looked for in these fields, which do not grow with swap: "
+                    + names(fieldsThatDoNotGrow));
         }
         return notes;
     }

@@ -85,7 +85,8 @@ final class LeakRuleLearner {
         try {
             learner.learnFrom(learner.runTrials(triesLocks, failures));
         } catch (Throwable e) {
-            failures.accept("with " + SLOTS + " slots the design fails, " + ThrowSites.describe(CaughtExceptions.findRealFailure(e)));
+            failures.accept("with " + SLOTS + " slots the design fails, "
+                    + ThrowSites.describe(CaughtExceptions.findRealFailure(e)));
         }
         return new LeakRule(
                 learner.limits,

@@ -84,7 +84,16 @@ record LeakTrial(
         }
         knownEndless.addAll(endlesslyGrowing);
         return new LeakTrial(
-                variant, atBoot, singlePageRounds, firstFullRound, roundWithNewSlots, roundWithReusedSlots, countsOfRepeats, endlesslyGrowing, contents, workload.hasAllocatedTagBuffer());
+                variant,
+                atBoot,
+                singlePageRounds,
+                firstFullRound,
+                roundWithNewSlots,
+                roundWithReusedSlots,
+                countsOfRepeats,
+                endlesslyGrowing,
+                contents,
+                workload.hasAllocatedTagBuffer());
     }
 
     /** The object counts after the very first page was swapped out and released. */
@@ -109,7 +118,8 @@ record LeakTrial(
 
     /** Whether the place keeps an object for a page that was swapped in, until that page is unmapped. */
     boolean keepsObjectWhileResident(Place place) {
-        return firstFullRound.lastPageResident().at(place) > firstFullRound.allReleased().at(place);
+        return firstFullRound.lastPageResident().at(place)
+                > firstFullRound.allReleased().at(place);
     }
 
     /** Whether a field holds different values in this trial and in the other trial. */

@@ -37,9 +37,12 @@ final class OwnAllocatorFinder {
     private static final int FEW_BITS_OF_DATA = 7;
 
     private static final List<WorkloadVariant> VARIANTS = List.of(
-            new WorkloadVariant(/* shmem= */ false, ReleasePath.ZAP, TagPattern.RANDOM, WorkloadVariant.REAL_PAGE_GRANULES),
-            new WorkloadVariant(/* shmem= */ false, ReleasePath.ZAP, TagPattern.UNIFORM, WorkloadVariant.REAL_PAGE_GRANULES),
-            new WorkloadVariant(/* shmem= */ true, ReleasePath.ZAP, TagPattern.RANDOM, WorkloadVariant.REAL_PAGE_GRANULES));
+            new WorkloadVariant(
+                    /* shmem= */ false, ReleasePath.ZAP, TagPattern.RANDOM, WorkloadVariant.REAL_PAGE_GRANULES),
+            new WorkloadVariant(
+                    /* shmem= */ false, ReleasePath.ZAP, TagPattern.UNIFORM, WorkloadVariant.REAL_PAGE_GRANULES),
+            new WorkloadVariant(
+                    /* shmem= */ true, ReleasePath.ZAP, TagPattern.RANDOM, WorkloadVariant.REAL_PAGE_GRANULES));
 
     private final Supplier<ArchHooks> designFactory;
     private final WorkloadVariant variant;

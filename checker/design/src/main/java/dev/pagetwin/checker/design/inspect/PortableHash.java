@@ -45,7 +45,8 @@ final class PortableHash {
             Map<Object, Long> nextPathHashes = new IdentityHashMap<>();
             pathHashes.forEach((parent, pathHash) -> {
                 if (seen.add(parent)) {
-                    forEachChild(parent, (child, label) -> sum[0] += enqueue(child, mix(pathHash, label), nextPathHashes));
+                    forEachChild(
+                            parent, (child, label) -> sum[0] += enqueue(child, mix(pathHash, label), nextPathHashes));
                 }
             });
             pathHashes = nextPathHashes;

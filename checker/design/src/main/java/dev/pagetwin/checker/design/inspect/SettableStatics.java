@@ -74,8 +74,8 @@ final class SettableStatics {
         }
         // The static initialiser gets a new budget of work, so that an endless loop in it is detected.
         HangDetector.resetBudget();
-        List<Field> fields =
-                new ArrayList<>(ReflectedClasses.staticFields(Class.forName(type.getName(), /* initialize= */ true, fresh)));
+        List<Field> fields = new ArrayList<>(
+                ReflectedClasses.staticFields(Class.forName(type.getName(), /* initialize= */ true, fresh)));
         fields.addAll(collectStaticFields(type.getSuperclass(), fresh));
         for (Class<?> implemented : type.getInterfaces()) {
             fields.addAll(collectStaticFields(implemented, fresh));

@@ -131,7 +131,8 @@ public final class TestStaticsCheck {
     /** The hash of each value of a map, by the hash of its key. */
     private static Map<Long, Long> entryHashes(Object map) {
         Map<Long, Long> entries = new HashMap<>();
-        TableEntry.entriesOf(map).forEach(entry -> entries.put(PortableHash.of(entry.key()), PortableHash.of(entry.value())));
+        TableEntry.entriesOf(map)
+                .forEach(entry -> entries.put(PortableHash.of(entry.key()), PortableHash.of(entry.value())));
         return entries;
     }
 

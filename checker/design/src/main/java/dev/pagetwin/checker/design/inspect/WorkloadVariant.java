@@ -99,7 +99,8 @@ record WorkloadVariant(boolean shmem, ReleasePath path, TagPattern tags, int gra
 
     /** A variant with private pages of real size, whose random tags no design can compress. */
     private static WorkloadVariant incompressible(ReleasePath path, int failingTrylock, int stride) {
-        return new WorkloadVariant(/* shmem= */ false, path, TagPattern.RANDOM, REAL_PAGE_GRANULES, failingTrylock, stride);
+        return new WorkloadVariant(
+                /* shmem= */ false, path, TagPattern.RANDOM, REAL_PAGE_GRANULES, failingTrylock, stride);
     }
 
     boolean hasFailingTrylock() {

@@ -45,9 +45,7 @@ public record LeakCheckCode(boolean canReport, Set<String> fieldsRead) {
                         fieldsRead.add(field.name);
                     }
                 }
-                method.allCallees().stream()
-                        .flatMap(code::possibleTargets)
-                        .forEach(pending::add);
+                method.allCallees().stream().flatMap(code::possibleTargets).forEach(pending::add);
             }
         }
         return new LeakCheckCode(leakedTags.stream().anyMatch(LeakCheckCode::usesParameter), fieldsRead);

@@ -78,7 +78,8 @@ final class LineCoverageNotes {
             ICounter instructions = coverage.getLine(number).getInstructionCounter();
             FileLine line = new FileLine(method.file(), number);
             if (instructions.getTotalCount() > 0) {
-                methodByLine.putIfAbsent(line, new SourceMethod(method.file(), method.owner().name, method.sourceName()));
+                methodByLine.putIfAbsent(
+                        line, new SourceMethod(method.file(), method.owner().name, method.sourceName()));
             }
             if (instructions.getCoveredCount() > 0) {
                 linesThatRan.add(line);
@@ -90,7 +91,10 @@ final class LineCoverageNotes {
         List<String> notes = new ArrayList<>();
         if (!methodByLine.isEmpty()) {
             notes.add(String.format(
-                    Locale.ROOT, "%,d of %s of the design ran", linesThatRan.size(), Phrases.count(methodByLine.size(), "line")));
+                    Locale.ROOT,
+                    "%,d of %s of the design ran",
+                    linesThatRan.size(),
+                    Phrases.count(methodByLine.size(), "line")));
         }
         Map<SourceMethod, List<FileLine>> byMethod = new LinkedHashMap<>();
         methodByLine.forEach((line, method) ->

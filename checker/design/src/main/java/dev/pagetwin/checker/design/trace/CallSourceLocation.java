@@ -24,7 +24,8 @@ import org.objectweb.asm.tree.MethodNode;
  * @param byUser whether the code is the user's, and not inherited from pagetwin
  */
 record CallSourceLocation(String text, boolean byUser) {
-    static final CallSourceLocation NOT_IMPLEMENTED = new CallSourceLocation(TracedCall.NOT_IMPLEMENTED, /* byUser= */ false);
+    static final CallSourceLocation NOT_IMPLEMENTED =
+            new CallSourceLocation(TracedCall.NOT_IMPLEMENTED, /* byUser= */ false);
 
     /** The place of a call that was recorded without details. */
     static final CallSourceLocation UNKNOWN = new CallSourceLocation("", /* byUser= */ false);
@@ -100,7 +101,8 @@ record CallSourceLocation(String text, boolean byUser) {
     }
 
     private static CallSourceLocation ofFrame(StackWalker.StackFrame frame, boolean byUser) {
-        return new CallSourceLocation(formatLine(frame.getDeclaringClass(), frame.getFileName(), frame.getLineNumber()), byUser);
+        return new CallSourceLocation(
+                formatLine(frame.getDeclaringClass(), frame.getFileName(), frame.getLineNumber()), byUser);
     }
 
     /** Whether a stack frame of this class exists only because calls are recorded. */

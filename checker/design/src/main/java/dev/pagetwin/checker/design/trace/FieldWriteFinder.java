@@ -102,7 +102,9 @@ public final class FieldWriteFinder {
 
     /** Scans the methods of this name in a class and its superclasses, as far as they are the user's. */
     private void scanMethodsNamed(Class<?> start, String name) {
-        for (Class<?> type = start; type != null && CallSourceLocation.isUserClass(type, design); type = type.getSuperclass()) {
+        for (Class<?> type = start;
+                type != null && CallSourceLocation.isUserClass(type, design);
+                type = type.getSuperclass()) {
             if (scannedMethods.add(type.getName() + "." + name)) {
                 ClassNode code = CallSourceLocation.readBytecode(type);
                 for (MethodNode method : code.methods) {

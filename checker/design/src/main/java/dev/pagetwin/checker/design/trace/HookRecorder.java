@@ -186,8 +186,8 @@ public final class HookRecorder implements CallTracer {
     private void wrapEnvironment(DesignHooks design, Invocation attach, Consumer<Object> attached) {
         Object env = attach.arguments()[0];
         if (env != null) {
-            Object recordedEnv =
-                    Invocation.newProxy(attach.method().getParameterTypes(), service -> callService(design, env, service));
+            Object recordedEnv = Invocation.newProxy(
+                    attach.method().getParameterTypes(), service -> callService(design, env, service));
             attached.accept(recordedEnv);
             attach.arguments()[0] = recordedEnv;
         }
@@ -207,7 +207,8 @@ public final class HookRecorder implements CallTracer {
 
     /** Calls a hook of the design, and records it with its services and the fields that it has changed. */
     private Invocation.Completion callHook(DesignHooks design, Invocation call) {
-        CallSourceLocation place = hookPlaces.computeIfAbsent(call.method(), hook -> CallSourceLocation.ofHook(design.getClass(), hook));
+        CallSourceLocation place =
+                hookPlaces.computeIfAbsent(call.method(), hook -> CallSourceLocation.ofHook(design.getClass(), hook));
         if (place.equals(CallSourceLocation.NOT_IMPLEMENTED) && call.method().isDefault()) {
             return callDefault(call);
         }
@@ -274,7 +275,8 @@ public final class HookRecorder implements CallTracer {
             return completion;
         }
         if (services.size() < MAX_SERVICES) {
-            CallSourceLocation callSite = level == Level.CALLS ? CallSourceLocation.UNKNOWN : CallSourceLocation.ofCaller(design.getClass());
+            CallSourceLocation callSite =
+                    level == Level.CALLS ? CallSourceLocation.UNKNOWN : CallSourceLocation.ofCaller(design.getClass());
             services.add(traceWithoutChildren(call, completion, callSite));
         } else {
             unrecordedServices++;
@@ -288,7 +290,8 @@ public final class HookRecorder implements CallTracer {
     }
 
     /** The record of a call that has neither services nor changed fields. */
-    private TracedCall traceWithoutChildren(Invocation call, Invocation.Completion completion, CallSourceLocation place) {
+    private TracedCall traceWithoutChildren(
+            Invocation call, Invocation.Completion completion, CallSourceLocation place) {
         // compareAndExchange has lost a race if the PTE that it returns is not the expected PTE.
         boolean lostRace = call.name().equals("compareAndExchange")
                 && !Objects.equals(call.arguments()[EXPECTED_PTE], completion.result());

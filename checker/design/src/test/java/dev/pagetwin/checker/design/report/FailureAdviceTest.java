@@ -40,7 +40,8 @@ class FailureAdviceTest {
         for (OpKind kind : Ops.KINDS) {
             assertThat(ROOT.resolve(CheckoutPaths.implementationFile(kind.type())))
                     .isRegularFile();
-            assertThat(ROOT.resolve(CheckoutPaths.specificationFile(kind.type()))).isRegularFile();
+            assertThat(ROOT.resolve(CheckoutPaths.specificationFile(kind.type())))
+                    .isRegularFile();
         }
     }
 
@@ -109,7 +110,8 @@ class FailureAdviceTest {
             for (String preset : List.of("tiny-swap", "contpte+fork", "tag-storage+zap")) {
                 Bounds bounds = Presets.get(preset).bounds();
                 if (design.skipReason(bounds) == null) {
-                    assertThat(CheckoutPaths.archSourceFiles(design, bounds.withProfile(design.profile(bounds.profile()))))
+                    assertThat(CheckoutPaths.archSourceFiles(
+                                    design, bounds.withProfile(design.profile(bounds.profile()))))
                             .isNotEmpty()
                             .allSatisfy(file -> assertThat(ROOT.resolve(file)).isRegularFile());
                 }

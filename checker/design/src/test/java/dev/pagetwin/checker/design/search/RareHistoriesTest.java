@@ -38,7 +38,8 @@ import outside.TagDesigns;
 class RareHistoriesTest {
     private static RunSchedule schedule(Class<?> type) throws Exception {
         Design design = UserDesign.of(type);
-        return new RunSchedule(design, Designs.defaultComparison(design), Presets.forRandomTests(), SeededBugRun.committed());
+        return new RunSchedule(
+                design, Designs.defaultComparison(design), Presets.forRandomTests(), SeededBugRun.committed());
     }
 
     private static Stream<PlannedRun> runs(RunSchedule schedule, long seed, int count, Origin... origins) {
@@ -137,7 +138,8 @@ class RareHistoriesTest {
     void aShorterFailureIsFoundOnAnotherMachine() throws Exception {
         RunSchedule schedule = schedule(RareDesigns.FreesInBatches.class);
 
-        RandomSearch.FailingRun shorter = ShorterFailure.search(schedule, 1, 1_000, found -> true, Limit.ofSteps(60_000));
+        RandomSearch.FailingRun shorter =
+                ShorterFailure.search(schedule, 1, 1_000, found -> true, Limit.ofSteps(60_000));
 
         assertThat(shorter.ops()).hasSizeLessThan(150);
         assertThat(ShorterFailure.search(schedule, 1, 1_000, found -> false, Limit.ofSteps(20_000)))

@@ -21,8 +21,8 @@ import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import dev.pagetwin.spec.op.Op;
@@ -54,8 +54,8 @@ class RunScheduleTest {
     }
 
     private static List<PlannedRun> runs(Design design, PlannedRun.Origin... origins) {
-        RunSchedule schedule =
-                new RunSchedule(design, Designs.defaultComparison(design), Presets.forRandomTests(), SeededBugRun.committed());
+        RunSchedule schedule = new RunSchedule(
+                design, Designs.defaultComparison(design), Presets.forRandomTests(), SeededBugRun.committed());
         return IntStream.range(0, TRIES)
                 .mapToObj(number -> schedule.planRun(number, number))
                 .filter(run -> List.of(origins).contains(run.origin()))
@@ -155,7 +155,8 @@ class RunScheduleTest {
         RunSchedule schedule =
                 new RunSchedule(design("CleansOnce"), Compare.REFINEMENT, Presets.forRandomTests(), List.of());
         int number = IntStream.range(0, TRIES)
-                .filter(candidate -> schedule.planRun(candidate, 0).preset().name().equals("stress-tag-block-history"))
+                .filter(candidate ->
+                        schedule.planRun(candidate, 0).preset().name().equals("stress-tag-block-history"))
                 .findFirst()
                 .orElseThrow();
         for (int seed = 0; seed < 12; seed++) {
@@ -179,8 +180,8 @@ class RunScheduleTest {
     void aFailureShrinksToTheSizeThatItNeedsAndReplays(String name, String stressRun, String size, int maxSteps)
             throws Exception {
         Design design = design(name);
-        String text = Counterexamples.print(
-                new RandomFailureShrinker(0, Stop.NEVER).shrink(design, Compare.REFINEMENT, execute(stressRun(design, stressRun))));
+        String text = Counterexamples.print(new RandomFailureShrinker(0, Stop.NEVER)
+                .shrink(design, Compare.REFINEMENT, execute(stressRun(design, stressRun))));
         Counterexample cex = Counterexamples.parse(name, text);
         assertThat(text).containsPattern(size + "\\s");
         assertThat(cex.steps()).hasSizeLessThanOrEqualTo(maxSteps);
@@ -192,8 +193,8 @@ class RunScheduleTest {
     @Tag("slow")
     void aFailureKeepsOnlyTheContpteBlocksThatItNeeds() throws Exception {
         Design design = design("FlushesSixteen");
-        Counterexample cex =
-                new RandomFailureShrinker(0, Stop.NEVER).shrink(design, Compare.REFINEMENT, execute(stressRun(design, "contpte-16k")));
+        Counterexample cex = new RandomFailureShrinker(0, Stop.NEVER)
+                .shrink(design, Compare.REFINEMENT, execute(stressRun(design, "contpte-16k")));
         assertThat(cex.bounds().cont()).isEqualTo(32);
     }
 

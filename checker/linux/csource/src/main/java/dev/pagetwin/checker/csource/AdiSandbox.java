@@ -67,7 +67,8 @@ final class AdiSandbox {
 
     /** Compiler defines for the given number of granules per page. */
     static List<String> defines(int granules) {
-        return List.of("-DPAGE_SHIFT=" + AdiBlockTags.pageShift(granules), "-DPT_ADI_BLOCK=" + AdiBlockTags.BLOCK_BYTES);
+        return List.of(
+                "-DPAGE_SHIFT=" + AdiBlockTags.pageShift(granules), "-DPT_ADI_BLOCK=" + AdiBlockTags.BLOCK_BYTES);
     }
 
     /** Room in each mm for a page of descriptors, and for a tag buffer per virtual page. */

@@ -83,7 +83,8 @@ record IncludeDirectory(Path root) {
             StringBuilder includeList = Collections.disjoint(needed, header.definedNames()) ? late : early;
             // Each object file gets a copy of what the header defines, and the linker must keep only one.
             header.globalNames()
-                    .forEach(name -> includeList.append("#pragma weak ").append(name).append('\n'));
+                    .forEach(name ->
+                            includeList.append("#pragma weak ").append(name).append('\n'));
             includeList.append("#include \"").append(include.toAbsolutePath()).append("\"\n");
             parsed.add(header);
         }

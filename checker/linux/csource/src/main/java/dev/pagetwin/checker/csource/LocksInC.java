@@ -136,7 +136,9 @@ final class LocksInC {
 
     /** Returns a call site's text without the leading ampersand, such as {@code pool_lock at pool.c:31}. */
     private static String describeCallSite(IntFunction<String> readCString, int callSite) {
-        return callSite == UNKNOWN_CALL_SITE ? "a lock" : readCString.apply(callSite).replaceFirst("^&", "");
+        return callSite == UNKNOWN_CALL_SITE
+                ? "a lock"
+                : readCString.apply(callSite).replaceFirst("^&", "");
     }
 
     private static void trapOnViolation(Runnable check) {

@@ -58,7 +58,8 @@ final class ModuleLinker {
         List<String> options = new ArrayList<>(EXPORTS);
         // An entry point may have a signature that pagetwin does not know, and then no wrapper calls it. Export it
         // anyway. Otherwise the linker would drop it, and would not report the undefined names that it uses.
-        for (String name : EntryPoints.describeUnknownSignatures(sources.functionSignatures()).keySet()) {
+        for (String name : EntryPoints.describeUnknownSignatures(sources.functionSignatures())
+                .keySet()) {
             options.add("--export-if-defined=" + name);
         }
         MissingNames missing = sources.problemsWithSignatures();
@@ -107,10 +108,11 @@ final class ModuleLinker {
             } else if (mismatch.find()) {
                 String name = String.valueOf(mismatch.group(1));
                 // An entry point with an unknown signature is on the list already.
-                if (!EntryPoints.describeUnknownSignatures(sources.functionSignatures()).containsKey(name)) {
-                    missing.addUnfixableProblem(
-                            sources.locationOf(name) + name + " has one signature here, and another in pagetwin's stubs "
-                                    + "or in a call. If only its prototype is missing, pass that with --include FILE");
+                if (!EntryPoints.describeUnknownSignatures(sources.functionSignatures())
+                        .containsKey(name)) {
+                    missing.addUnfixableProblem(sources.locationOf(name) + name
+                            + " has one signature here, and another in pagetwin's stubs "
+                            + "or in a call. If only its prototype is missing, pass that with --include FILE");
                 }
             }
         }
@@ -130,7 +132,8 @@ final class ModuleLinker {
             // mte_save_tags in its place. If the files do not even mention the older function, they lack both.
             String hook = EntryPoints.HOOK_BY_FALLBACK.get(name);
             if (hook != null && sources.locationOf(name).isEmpty()) {
-                throw new SourceException(sources.cFiles().get(0) + ": a tag store must define " + hook + " or " + name);
+                throw new SourceException(
+                        sources.cFiles().get(0) + ": a tag store must define " + hook + " or " + name);
             }
             if (name.startsWith(AsmCalls.PREFIX)) {
                 missing.addUnfixableProblem(sources.cFiles().get(0) + ": has assembly that is not modelled: "

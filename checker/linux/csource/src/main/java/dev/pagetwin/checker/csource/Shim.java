@@ -68,7 +68,12 @@ enum Shim {
     private final List<String> treeHeaders;
     private final List<String> compilerOptions;
 
-    Shim(List<String> sources, List<String> entryPoints, Set<String> knownImports, List<String> headers, List<String> options) {
+    Shim(
+            List<String> sources,
+            List<String> entryPoints,
+            Set<String> knownImports,
+            List<String> headers,
+            List<String> options) {
         this.supportFiles = sources;
         this.entryPoints = entryPoints;
         this.knownImports = knownImports;

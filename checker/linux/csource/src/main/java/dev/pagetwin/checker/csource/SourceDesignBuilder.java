@@ -150,7 +150,8 @@ final class SourceDesignBuilder {
             if (!Files.isReadable(file)) {
                 throw new SourceException(file + ": no such file");
             }
-            Shim shim = Shim.forFileDefining(new CFile(CFile.textOf(file)).functionSignatures().keySet());
+            Shim shim = Shim.forFileDefining(
+                    new CFile(CFile.textOf(file)).functionSignatures().keySet());
             if (shim == null) {
                 helpers.add(file);
             } else {

@@ -88,8 +88,7 @@ final class UserSources {
                 return tree.resolve(header);
             }
         }
-        throw new SourceException(
-                neededBy + ": needs " + header + " from its kernel tree; name the tree with --tree");
+        throw new SourceException(neededBy + ": needs " + header + " from its kernel tree; name the tree with --tree");
     }
 
     IncludeDirectory includeDirectory() {

@@ -23,7 +23,8 @@ class AsmCallsTest {
         String call = "call void asm sideeffect \"%s\", \"r,r,i\"(i32 1, i32 2, i32 3)";
 
         assertThat(AsmCalls.rewrite(call.formatted("stxa $0, [$1] $2\\0A\\09"))).contains("@pt_asm_stxa(");
-        assertThat(AsmCalls.rewrite(call.formatted("stxa $0, [$1] $2\\0A\\09nop"))).contains("@pt_asm_stxa_nop(");
+        assertThat(AsmCalls.rewrite(call.formatted("stxa $0, [$1] $2\\0A\\09nop")))
+                .contains("@pt_asm_stxa_nop(");
         assertThat(AsmCalls.rewrite(call.formatted("stxa $1, [$0] $2"))).contains("@pt_asm_stxa_with_other_operands(");
     }
 

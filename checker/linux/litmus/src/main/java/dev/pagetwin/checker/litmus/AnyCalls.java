@@ -61,7 +61,8 @@ public final class AnyCalls {
 
     AnyCalls(Program programInFile) {
         this.programInFile = programInFile;
-        boolean usesFile = programInFile.uses(Arg.MAP) || programInFile.calls().stream().anyMatch(call -> isOnFile(call.type()));
+        boolean usesFile =
+                programInFile.uses(Arg.MAP) || programInFile.calls().stream().anyMatch(call -> isOnFile(call.type()));
         // An access goes to a granule that the test itself uses, and writes values that the test does not.
         int granule = RunOutcome.writtenGranules(programInFile)[0];
         int data = unusedValue(programInFile, Arg.DATA);
@@ -171,7 +172,8 @@ public final class AnyCalls {
             }
             int start = 0;
             for (int va = 0; va <= memory.pages(); va++) {
-                boolean endsStretch = va == memory.pages() || !memory.vma(mm, va).mapped();
+                boolean endsStretch =
+                        va == memory.pages() || !memory.vma(mm, va).mapped();
                 if (endsStretch) {
                     if (va > start) {
                         ranges.add(new Range(mm, start, va - start));

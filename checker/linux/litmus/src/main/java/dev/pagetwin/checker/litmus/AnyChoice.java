@@ -53,7 +53,10 @@ public record AnyChoice(List<Call> chosenCalls, List<Integer> programIndexes) {
         }
         List<Map<String, List<String>>> written = new ArrayList<>();
         for (int programIndex : programIndexes) {
-            written.add(programIndex == Program.NO_CALL ? Map.of() : ofProgram.factsByCall().get(programIndex));
+            written.add(
+                    programIndex == Program.NO_CALL
+                            ? Map.of()
+                            : ofProgram.factsByCall().get(programIndex));
         }
         return new RunOutcome(written);
     }

@@ -108,15 +108,17 @@ final class AnyExpander {
         // Remove duplicates, which arise because adjacent any lines can produce the same program in several ways.
         Set<Object> keys = new HashSet<>();
         expanded.removeIf(testCase -> !keys.add(testCase.key()));
-        expanded.sort(
-                Comparator.comparingInt(testCase -> testCase.anyChoice().chosenCalls().size()));
+        expanded.sort(Comparator.comparingInt(
+                testCase -> testCase.anyChoice().chosenCalls().size()));
         return expanded;
     }
 
     /** Continues a prefix at the next line of the file, and adds every case that results. */
     private void appendLinesFromFile(Prefix earlier) {
         Prefix prefix = earlier;
-        for (int line = earlier.lineStarts.size(); line < caseInFile.program().calls().size(); line++) {
+        for (int line = earlier.lineStarts.size();
+                line < caseInFile.program().calls().size();
+                line++) {
             prefix = prefix.atNextLine();
             AnyLine anyLine = anyLines.get(line);
             if (anyLine != null) {

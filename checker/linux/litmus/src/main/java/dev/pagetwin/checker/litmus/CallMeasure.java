@@ -92,7 +92,8 @@ public enum CallMeasure {
         word.rejectUnless(
                 this != FAULTS || CPU_ACCESSES.contains(type),
                 "a load or store of the process; vmstat.pgfault counts the faults of " + type.text());
-        word.rejectUnless(this != COPIES || BREAKING_COW.contains(type), "a call that can copy on write, such as store");
+        word.rejectUnless(
+                this != COPIES || BREAKING_COW.contains(type), "a call that can copy on write, such as store");
         word.rejectUnless(this != SMAPS || type != CallType.EXIT, "a call after which the process exists");
     }
 

@@ -85,7 +85,8 @@ final class CaseBuilder {
     private Program parseAndCheckProgram() {
         Call setup = setupLine.isEmpty() ? Call.of(CallType.SETUP) : parser.parseCall(setupLine);
         List<Call> calls = callLines.stream().map(parser::parseCall).toList();
-        boolean setupGivesPages = setupLine.stream().anyMatch(word -> word.text().startsWith("pages="));
+        boolean setupGivesPages =
+                setupLine.stream().anyMatch(word -> word.text().startsWith("pages="));
         if (!setupGivesPages) {
             setup = setup.with(Arg.PAGES, defaultPages(setup, calls));
         }
@@ -163,7 +164,8 @@ final class CaseBuilder {
         line.rejectUnless(
                 call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES,
                 "granules below " + Content.GRANULES);
-        line.rejectUnless(!call.has(Arg.DELAY) || call.has(Arg.RACE) || call.has(Arg.KILL), "race= or kill=yes with a delay");
+        line.rejectUnless(
+                !call.has(Arg.DELAY) || call.has(Arg.RACE) || call.has(Arg.KILL), "race= or kill=yes with a delay");
         line.rejectUnless(
                 index + call.get(Arg.RACE) < callLines.size(),
                 Phrases.count(call.get(Arg.RACE), "more call") + " for the second thread");

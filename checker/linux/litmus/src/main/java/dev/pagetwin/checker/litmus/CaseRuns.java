@@ -59,8 +59,8 @@ public final class CaseRuns {
     /** The outcomes that a release can have. */
     List<RunOutcome> outcomesOn(String release) {
         return outcomes().stream()
-                .filter(outcome ->
-                        onlyReleaseWith(outcome).isEmpty() || onlyReleaseWith(outcome).equals(release))
+                .filter(outcome -> onlyReleaseWith(outcome).isEmpty()
+                        || onlyReleaseWith(outcome).equals(release))
                 .toList();
     }
 

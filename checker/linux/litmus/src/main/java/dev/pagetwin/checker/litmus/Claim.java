@@ -135,7 +135,8 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
      */
     public boolean appliesTo(Litmus.Case testCase) {
         return testCase.hasValuesAmong(selectedValues)
-                && facts().stream().allMatch(fact -> testCase.anyChoice().indexInProgram(fact.call()) != Program.NO_CALL);
+                && facts().stream()
+                        .allMatch(fact -> testCase.anyChoice().indexInProgram(fact.call()) != Program.NO_CALL);
     }
 
     /** Whether the claim holds for a case that has these outcomes. */

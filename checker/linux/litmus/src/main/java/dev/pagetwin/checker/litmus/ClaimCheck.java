@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.UnmetClaim.Cause;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,8 +56,7 @@ public final class ClaimCheck {
     public static List<String> witnessesIn(OutcomeTable<?> table) {
         List<String> statements = new ArrayList<>();
         for (Claim claim : table.test().claims()) {
-            String witness =
-                    new ClaimOnColumn(table.test(), claim, table.tested()).describeShortestWitness();
+            String witness = new ClaimOnColumn(table.test(), claim, table.tested()).describeShortestWitness();
             if (witness != null) {
                 statements.add(witness);
             }
@@ -103,7 +102,8 @@ public final class ClaimCheck {
                     "cannot be judged: a limit of the model makes " + fact.name() + " unknown. " + limits.get(0));
         }
         if (tested.neverKnows(test, fact.name())) {
-            return cannotBeJudged(Cause.FACT_LACKING, "cannot be judged: the model lacks the fact " + fact.name() + " here");
+            return cannotBeJudged(
+                    Cause.FACT_LACKING, "cannot be judged: the model lacks the fact " + fact.name() + " here");
         }
         String values = test.describe(cases);
         return cannotBeJudged(
@@ -127,7 +127,8 @@ public final class ClaimCheck {
 
     /** Whether the claim is an {@code exists}, and a case with the same values of the variables could not run. */
     private boolean mayHaveSkippedWitness(Litmus.Case testCase) {
-        return claim.kind() == Claim.Kind.EXISTS && test.partlyRunnableFamilies().contains(testCase.valueByVariable());
+        return claim.kind() == Claim.Kind.EXISTS
+                && test.partlyRunnableFamilies().contains(testCase.valueByVariable());
     }
 
     /**

@@ -108,7 +108,8 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
      * Describes the run with the fewest calls that satisfies an {@code exists} claim. Null for another claim, or if
      * there is no such run.
      */
-    @Nullable String describeShortestWitness() {
+    @Nullable
+    String describeShortestWitness() {
         if (claim.kind() != Claim.Kind.EXISTS) {
             return null;
         }

@@ -54,8 +54,9 @@ record ClaimParser(
         // A claim needs at least one term. The error is reported at the end of the line.
         LitmusWord.wordOrEndOfLine(words, words.size()).rejectUnless(!termWords.isEmpty(), "CALL:FACT such as 5:tag=1");
 
-        List<Litmus.Case> selectedCases =
-                cases.stream().filter(testCase -> testCase.hasValuesAmong(selectedValues)).toList();
+        List<Litmus.Case> selectedCases = cases.stream()
+                .filter(testCase -> testCase.hasValuesAmong(selectedValues))
+                .toList();
         List<Claim.Term> terms =
                 termWords.stream().map(word -> parseTerm(word, selectedCases)).toList();
         LitmusWord line = LitmusWord.join(words);
@@ -74,7 +75,8 @@ record ClaimParser(
         for (String value : word.withErrorsHere(() -> Ranges.expand(sizes.withNumericRanges(sides[1])))) {
             // After "for n in 1..cont", the declared values are plain numbers. So to match "n=cont", cont has
             // to be converted to a number too.
-            String spelling = declared.contains(value) ? value : word.withErrorsHere(() -> sizes.evaluateAsPages(value));
+            String spelling =
+                    declared.contains(value) ? value : word.withErrorsHere(() -> sizes.evaluateAsPages(value));
             word.rejectUnless(declared.contains(spelling), "values among " + Ranges.text(declared));
             chosen.add(spelling);
         }
@@ -94,7 +96,8 @@ record ClaimParser(
     private Claim.Term parseTerm(LitmusWord word, List<Litmus.Case> selectedCases) {
         Matcher parts = TERM.matcher(word.text());
         word.rejectUnless(parts.matches(), "CALL:FACT such as 5:tag=1, 5:!cont or 5:faults<=2");
-        Fact fact = parseFact(word, String.valueOf(parts.group("call")), String.valueOf(parts.group("fact")), selectedCases);
+        Fact fact = parseFact(
+                word, String.valueOf(parts.group("call")), String.valueOf(parts.group("fact")), selectedCases);
         boolean negated = parts.group("not") != null;
         Claim.Relation relation = Claim.Relation.of(Objects.requireNonNullElse(parts.group("relation"), "="));
         word.rejectUnless(
@@ -105,7 +108,11 @@ record ClaimParser(
         boolean isOperandAFact = operand.contains(":"); // as in 5:tag=3:tag
         if (isOperandAFact) {
             return new Claim.Term(
-                    fact, negated, relation, /* valuesByVariables= */ Map.of(), parseComparedFact(word, fact, operand, selectedCases));
+                    fact,
+                    negated,
+                    relation,
+                    /* valuesByVariables= */ Map.of(),
+                    parseComparedFact(word, fact, operand, selectedCases));
         }
         // Many cases give the same text, which is parsed only once.
         Map<String, List<String>> valuesByText = new HashMap<>();
@@ -132,13 +139,14 @@ record ClaimParser(
     /** Parses the right side of a term, such as {@code 1,3..5} or {@code cont}, and checks that it suits the fact. */
     private List<String> parseValues(LitmusWord word, Fact fact, Claim.Relation relation, String operand) {
         // Turn sizes such as cont into numbers (an order or a count of pages), and then expand the ranges.
-        List<String> values = word.withErrorsHere(() ->
-                Ranges.expand(Sizes.mapValues(operand, fact.type() == Fact.Type.ORDER ? sizes::evaluateAsOrder : sizes::evaluateAsPages)));
+        List<String> values = word.withErrorsHere(() -> Ranges.expand(Sizes.mapValues(
+                operand, fact.type() == Fact.Type.ORDER ? sizes::evaluateAsOrder : sizes::evaluateAsPages)));
         if (relation == Claim.Relation.EQUAL) {
             word.rejectUnless(
                     fact.type().allows(values), fact.name() + "=" + fact.type().expected());
         } else {
-            word.rejectUnless(values.size() == 1 && Fact.isNumber(values.get(0)), "one number or CALL:FACT to compare with");
+            word.rejectUnless(
+                    values.size() == 1 && Fact.isNumber(values.get(0)), "one number or CALL:FACT to compare with");
         }
         return values;
     }
@@ -188,8 +196,9 @@ record ClaimParser(
         // Some calls are retried after an injected allocation failure, and then have no single result to check.
         if (fact.type() == Fact.Type.RESULT && Variant.isRetriedAfterInjectedFailure(program, call)) {
             // If unchecked=yes would prevent the repetition, say so in the message.
-            String onKernels =
-                    Variant.isRetriedAfterInjectedFailure(program.asUnchecked(), call) ? "" : " (on a kernel, not with setup unchecked=yes)";
+            String onKernels = Variant.isRetriedAfterInjectedFailure(program.asUnchecked(), call)
+                    ? ""
+                    : " (on a kernel, not with setup unchecked=yes)";
             throw word.unexpected("a fact of a later call: " + call.type().text()
                     + " is repeated if fail-nth has failed it" + onKernels);
         }

@@ -46,7 +46,9 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
 
     /** The runs of a case in each column, without the hidden facts. */
     List<CaseRuns> shownRunsOf(Litmus.Case testCase) {
-        return columns.stream().map(column -> column.runsOf(testCase).without(hidden)).toList();
+        return columns.stream()
+                .map(column -> column.runsOf(testCase).without(hidden))
+                .toList();
     }
 
     /**
@@ -77,14 +79,19 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
             }
         }
         // The outcomes agree. The columns still differ if they have not all failed, or passed, in the same way.
-        return columns.stream().map(column -> column.runsOf(testCase).failureReason()).distinct().count() > 1;
+        return columns.stream()
+                        .map(column -> column.runsOf(testCase).failureReason())
+                        .distinct()
+                        .count()
+                > 1;
     }
 
     /** Whether {@code column} has an outcome of a case that {@code other} does not have. */
     private boolean hasOutcomeMissingFrom(Litmus.Case testCase, Column column, Column other) {
         for (RunOutcome outcome : comparableOutcomes(testCase, column, other)) {
             // With a design in the table, an unknown fact matches any value. Kernels alone must match exactly.
-            Predicate<RunOutcome> same = hasDesign(columns) ? outcome.without(hidden)::agreesWhereKnown : outcome::equals;
+            Predicate<RunOutcome> same =
+                    hasDesign(columns) ? outcome.without(hidden)::agreesWhereKnown : outcome::equals;
             if (comparableOutcomes(testCase, other, column).stream().noneMatch(same)) {
                 return true;
             }
@@ -112,7 +119,8 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
         if (!hasDesign(columns)) {
             return false;
         }
-        boolean hasUnknownNamedFact = testCase.factsNamedInFile().stream().anyMatch(fact -> fact.isUnknownIn(List.of(shown)));
+        boolean hasUnknownNamedFact =
+                testCase.factsNamedInFile().stream().anyMatch(fact -> fact.isUnknownIn(List.of(shown)));
         if (!hasUnknownNamedFact) {
             return false;
         }

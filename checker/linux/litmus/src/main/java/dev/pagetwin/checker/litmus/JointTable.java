@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.checker.litmus.OutcomeRowKey.RowRemark;
 import dev.pagetwin.checker.common.result.OutcomeRows;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.litmus.OutcomeRowKey.RowRemark;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -83,8 +83,7 @@ public final class JointTable {
         List<Litmus.Case> compared =
                 cases.stream().filter(comparison::isAnsweredByAll).toList();
         StringJoiner parts = new StringJoiner("; ");
-        long differing =
-                compared.stream().filter(comparison::differs).count();
+        long differing = compared.stream().filter(comparison::differs).count();
         parts.add("the outcomes differ in " + differing + " of " + Phrases.count(compared.size(), "case"));
         if (compared.size() < cases.size()) {
             parts.add(Phrases.count(cases.size() - compared.size(), "case") + " not compared");

@@ -88,7 +88,12 @@ public record Litmus(
             NamedFacts facts,
             AnyChoice anyChoice) {
         /** A case of a test without {@code any}. */
-        public Case(Map<String, String> valueByVariable, Program program, int sweptFailureCall, int sweptDelayCall, NamedFacts facts) {
+        public Case(
+                Map<String, String> valueByVariable,
+                Program program,
+                int sweptFailureCall,
+                int sweptDelayCall,
+                NamedFacts facts) {
             this(valueByVariable, program, sweptFailureCall, sweptDelayCall, facts, AnyChoice.NONE);
         }
 
@@ -103,7 +108,8 @@ public record Litmus(
             long callsFromFile = anyChoice.programIndexes().stream()
                     .filter(index -> index != Program.NO_CALL)
                     .count();
-            return program.firstCalls((int) callsFromFile + anyChoice.chosenCalls().size());
+            return program.firstCalls(
+                    (int) callsFromFile + anyChoice.chosenCalls().size());
         }
 
         /**
@@ -157,7 +163,8 @@ public record Litmus(
          */
         boolean hasValuesAmong(Map<String, List<String>> allowedValues) {
             return allowedValues.entrySet().stream()
-                    .allMatch(allowed -> allowed.getValue().contains(valueByVariable.getOrDefault(allowed.getKey(), "")));
+                    .allMatch(
+                            allowed -> allowed.getValue().contains(valueByVariable.getOrDefault(allowed.getKey(), "")));
         }
     }
 
@@ -196,8 +203,10 @@ public record Litmus(
      * This test with the cases that can run. {@code leftOut} has the variables' values of the cases that cannot run.
      */
     Litmus withRunnableCases(List<Case> runnable, Set<Map<String, String>> leftOut) {
-        Set<Map<String, String>> partlyRunnable =
-                runnable.stream().map(Case::valueByVariable).filter(leftOut::contains).collect(Collectors.toSet());
+        Set<Map<String, String>> partlyRunnable = runnable.stream()
+                .map(Case::valueByVariable)
+                .filter(leftOut::contains)
+                .collect(Collectors.toSet());
         return new Litmus(name, text, pageSize, question, labels, callTexts, runnable, claims, partlyRunnable);
     }
 
@@ -281,6 +290,7 @@ public record Litmus(
         List<String> variables = List.copyOf(cases.get(0).valueByVariable.keySet());
         return String.join(
                 "; ",
-                Ranges.describeAsProducts(variables, described.stream().map(Case::valueByVariable).toList()));
+                Ranges.describeAsProducts(
+                        variables, described.stream().map(Case::valueByVariable).toList()));
     }
 }

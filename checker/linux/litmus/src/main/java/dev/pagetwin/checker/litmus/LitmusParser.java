@@ -219,7 +219,8 @@ final class LitmusParser {
             used.addAll(builder.usedVariables());
         }
         for (LitmusWord variable : variableWords) {
-            variable.rejectUnless(used.contains(variable.text()), "a variable that a call uses, as $" + variable.text());
+            variable.rejectUnless(
+                    used.contains(variable.text()), "a variable that a call uses, as $" + variable.text());
         }
         return cases;
     }

@@ -27,11 +27,14 @@ final class ModelGaps {
         Column kernel = kernelTable.tested();
         for (Litmus.Case testCase : kernelTable.test().cases()) {
             // A kernel's column has exactly one release.
-            List<RunOutcome> allowedOutcomes = allowed.apply(testCase, kernel.releases().get(0));
+            List<RunOutcome> allowedOutcomes =
+                    allowed.apply(testCase, kernel.releases().get(0));
             for (RunOutcome outcome : kernel.runsOf(testCase).outcomes()) {
                 Set<Fact> differences = outcome.differencesFromClosest(allowedOutcomes);
                 if (!differences.isEmpty()) {
-                    gapsByCase.computeIfAbsent(testCase.key(), key -> new LinkedHashMap<>()).put(outcome, differences);
+                    gapsByCase
+                            .computeIfAbsent(testCase.key(), key -> new LinkedHashMap<>())
+                            .put(outcome, differences);
                 }
             }
         }

@@ -44,7 +44,8 @@ public record NamedFacts(List<Fact> named, List<Integer> narrowedObserveCalls) {
 
     /** The names of the facts, costs and counters that the outcome has for a call, which is counted from 0. */
     public Set<String> shownBy(int index, Call call) {
-        Set<String> names = new LinkedHashSet<>(narrowedObserveCalls.contains(index) ? List.of() : RunOutcome.factNamesShownBy(call));
+        Set<String> names = new LinkedHashSet<>(
+                narrowedObserveCalls.contains(index) ? List.of() : RunOutcome.factNamesShownBy(call));
         named.stream().filter(fact -> fact.call() == index).forEach(fact -> names.add(fact.name()));
         return names;
     }

@@ -43,7 +43,10 @@ record OutcomeRowKey(RunOutcome outcome, RowRemark remark, String release, List<
      * @param runsOf gives the runs of a case in each column
      * @param remarkOf gives the remark for an outcome of a case
      */
-    static Map<OutcomeRowKey, List<Litmus.Case>> groupIntoRows(Litmus test, Function<Litmus.Case, List<CaseRuns>> runsOf, BiFunction<Litmus.Case, RunOutcome, RowRemark> remarkOf) {
+    static Map<OutcomeRowKey, List<Litmus.Case>> groupIntoRows(
+            Litmus test,
+            Function<Litmus.Case, List<CaseRuns>> runsOf,
+            BiFunction<Litmus.Case, RunOutcome, RowRemark> remarkOf) {
         Map<OutcomeRowKey, List<Litmus.Case>> rows = new LinkedHashMap<>();
         for (Litmus.Case testCase : test.cases()) {
             Set<RunOutcome> outcomes = new LinkedHashSet<>();
@@ -54,7 +57,8 @@ record OutcomeRowKey(RunOutcome outcome, RowRemark remark, String release, List<
                 List<Boolean> seenBy =
                         columns.stream().map(runs -> runs.count(outcome) > 0).toList();
                 String release = onlyReleaseWith(outcome, columns);
-                OutcomeRowKey row = new OutcomeRowKey(outcome, remarkOf.apply(testCase, outcome), release, seenBy, runBy);
+                OutcomeRowKey row =
+                        new OutcomeRowKey(outcome, remarkOf.apply(testCase, outcome), release, seenBy, runBy);
                 rows.computeIfAbsent(row, absent -> new ArrayList<>()).add(testCase);
             }
         }

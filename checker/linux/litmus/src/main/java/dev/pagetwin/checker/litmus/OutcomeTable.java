@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.checker.litmus.OutcomeRowKey.RowRemark;
 import dev.pagetwin.checker.common.result.OutcomeRows;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.litmus.OutcomeRowKey.RowRemark;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.spec.monitor.Exemption;
 import java.util.ArrayList;
@@ -45,7 +45,9 @@ public record OutcomeTable<C extends Column>(
                 || columns().stream().allMatch(column -> column.runsOf(testCase).hasIgnoringMeasures(outcome))) {
             return RowRemark.NONE;
         }
-        return tested.runsOf(testCase).hasIgnoringMeasures(outcome) ? RowRemark.ONLY_WITH_PATCH : RowRemark.ONLY_ON_BASE;
+        return tested.runsOf(testCase).hasIgnoringMeasures(outcome)
+                ? RowRemark.ONLY_WITH_PATCH
+                : RowRemark.ONLY_ON_BASE;
     }
 
     /**
@@ -110,7 +112,9 @@ public record OutcomeTable<C extends Column>(
         List<Exemption> exemptions = new ArrayList<>();
         for (Exemption exemption : Exemption.values()) {
             // DEAD_ASID cannot be compared: only the patched kernel's runs go on until their processes exit.
-            if (exemption != Exemption.DEAD_ASID && tested.needsExemption(exemption) && !unpatched.needsExemption(exemption)) {
+            if (exemption != Exemption.DEAD_ASID
+                    && tested.needsExemption(exemption)
+                    && !unpatched.needsExemption(exemption)) {
                 exemptions.add(exemption);
             }
         }

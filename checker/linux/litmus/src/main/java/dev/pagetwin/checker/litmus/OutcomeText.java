@@ -148,7 +148,8 @@ final class OutcomeText {
                     .toList();
             for (String reason : reasons) {
                 List<Boolean> failedBy = columns.stream()
-                        .map(runs -> runs.failedRuns() > 0 && runs.failureReason().equals(reason))
+                        .map(runs ->
+                                runs.failedRuns() > 0 && runs.failureReason().equals(reason))
                         .toList();
                 failed.computeIfAbsent(new FailedRow(reason, failedBy), row -> new ArrayList<>())
                         .add(testCase);
@@ -173,7 +174,8 @@ final class OutcomeText {
             return List.of();
         }
         String facts = shared.isEmpty() ? "" : beforeFacts + String.join(" ", shared);
-        return Wrap.words("  " + test.labels().get(call) + ": ", test.callTexts().get(call) + facts);
+        return Wrap.words(
+                "  " + test.labels().get(call) + ": ", test.callTexts().get(call) + facts);
     }
 
     /** The text of a row: its varying facts, its cases, and any remark. */

@@ -116,7 +116,8 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
             if (!fact.isIn(other)) {
                 continue;
             }
-            int pages = Math.max(fact.valuesIn(this).size(), fact.valuesIn(other).size());
+            int pages =
+                    Math.max(fact.valuesIn(this).size(), fact.valuesIn(other).size());
             for (int page = 0; page < pages; page++) {
                 String value = fact.valueIn(this, page);
                 String otherValue = fact.valueIn(other, page);

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.litmus;
 
-import java.util.Collection;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -76,7 +76,8 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         // A family counts as skipped only if none of its cases runs.
         runnable.forEach(testCase -> reasonByFamily.remove(testCase.valueByVariable()));
         List<String> skipped = describeSkippedFamilies(reasonByFamily.values());
-        return new RunnableCases(test, skipped, test.hasAnyLine() ? describeLeftOut(wholeTest.cases(), runnable) : List.of());
+        return new RunnableCases(
+                test, skipped, test.hasAnyLine() ? describeLeftOut(wholeTest.cases(), runnable) : List.of());
     }
 
     /** One statement for each distinct reason, with the number of families that it stops. */

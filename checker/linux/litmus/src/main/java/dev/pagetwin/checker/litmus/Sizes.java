@@ -103,8 +103,7 @@ public record Sizes(int pageSize) {
      * ranges.
      */
     static String mapValues(String list, UnaryOperator<String> compute) {
-        return VALUE_IN_LIST.matcher(list)
-                .replaceAll(value -> Matcher.quoteReplacement(compute.apply(value.group())));
+        return VALUE_IN_LIST.matcher(list).replaceAll(value -> Matcher.quoteReplacement(compute.apply(value.group())));
     }
 
     /**

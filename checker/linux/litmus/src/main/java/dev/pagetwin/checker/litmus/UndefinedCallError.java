@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.litmus;
 
-import java.util.function.IntFunction;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -9,6 +8,7 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 
 /**
  * Builds the error for a call of a litmus test whose effect the specification does not define. {@link CaseBuilder}
@@ -35,7 +35,8 @@ final class UndefinedCallError {
         List<String> remedies = new ArrayList<>();
         for (int i = last; i >= Math.max(0, last - MAX_EARLIER_CALLS_SEARCHED); i--) {
             int index = i;
-            String where = index == last ? "" : " in line " + lineOfCall.apply(index).line();
+            String where =
+                    index == last ? "" : " in line " + lineOfCall.apply(index).line();
             Function<Call, Program> replacingCall = edited -> program.with(index, old -> edited);
             for (String argument : remediesIn(program.calls().get(index), replacingCall)) {
                 remedies.add(argument + where);

@@ -64,12 +64,13 @@ final class CoreBugs {
                         }
                     }),
             // fork copies the PTEs of a VM_WIPEONFORK VMA.
-            mteBug("fork", "fork-ignores-wipeonfork", "fork+zero-page", AGREEMENT).replacing(Fork.class, k -> new Fork(k) {
-                @Override
-                protected boolean needsCopy(int mm, int va) {
-                    return !VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)));
-                }
-            }),
+            mteBug("fork", "fork-ignores-wipeonfork", "fork+zero-page", AGREEMENT)
+                    .replacing(Fork.class, k -> new Fork(k) {
+                        @Override
+                        protected boolean needsCopy(int mm, int va) {
+                            return !VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)));
+                        }
+                    }),
             // fork shares a page without write-protecting it.
             mteBug("fork", "fork-keeps-write", "swap+fork", "WritablePageHasOneOwner")
                     .replacing(Fork.class, k -> new Fork(k) {
@@ -181,12 +182,13 @@ final class CoreBugs {
                         }
                     }),
             // Reclaim frees a dirty page without writing it to swap.
-            mteBug("swap", "drop-of-dirty-page", "tiny-swap", "NoLostData").replacing(Reclaim.class, k -> new Reclaim(k) {
-                @Override
-                protected boolean needsWriteback(int pfn) {
-                    return false;
-                }
-            }),
+            mteBug("swap", "drop-of-dirty-page", "tiny-swap", "NoLostData")
+                    .replacing(Reclaim.class, k -> new Reclaim(k) {
+                        @Override
+                        protected boolean needsWriteback(int pfn) {
+                            return false;
+                        }
+                    }),
             // Reclaim loses the dirty bit when it unmaps a page.
             mteBug("swap", "unmap-loses-dirty", "tiny-swap", "DirtyPageIsWrittenBack")
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
@@ -194,11 +196,12 @@ final class CoreBugs {
                         protected void keepDirty(long pte, int pfn) {}
                     }),
             // The end of writeback clears the dirty flag of a redirtied page.
-            mteBug("swap", "end-writeback-clears-dirty", "tiny-swap", AGREEMENT).replacing(Reclaim.class, k -> new Reclaim(k) {
-                @Override
-                protected void written(int pfn) {
-                    super.written(pfn);
-                    k.frames.setDirty(pfn, false);
-                }
-            }));
+            mteBug("swap", "end-writeback-clears-dirty", "tiny-swap", AGREEMENT)
+                    .replacing(Reclaim.class, k -> new Reclaim(k) {
+                        @Override
+                        protected void written(int pfn) {
+                            super.written(pfn);
+                            k.frames.setDirty(pfn, false);
+                        }
+                    }));
 }

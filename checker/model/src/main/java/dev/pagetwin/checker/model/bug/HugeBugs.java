@@ -104,13 +104,14 @@ final class HugeBugs {
                         }
                     }),
             // mremap does not clear the old PMD.
-            mteBug("large", "pmd-move-leaves-old", "mremap+thp", "PmdMapsOneFolio").replacing(Pmd.class, k -> new Pmd(k) {
-                @Override
-                protected void clearOld(int mm, int from) {
-                    super.clearOld(mm, from);
-                    k.mms.setPmdMapped(mm, from, true);
-                }
-            }),
+            mteBug("large", "pmd-move-leaves-old", "mremap+thp", "PmdMapsOneFolio")
+                    .replacing(Pmd.class, k -> new Pmd(k) {
+                        @Override
+                        protected void clearOld(int mm, int from) {
+                            super.clearOld(mm, from);
+                            k.mms.setPmdMapped(mm, from, true);
+                        }
+                    }),
             // mremap splits a PMD mapping that it could move whole.
             mteBug("large", "pmd-move-splits-aligned", "mremap+thp", "PmdIsSplitOnlyIfNeeded")
                     .replacing(Mremap.class, k -> new Mremap(k) {
@@ -124,7 +125,8 @@ final class HugeBugs {
                     }),
             // mprotect loses the dirty bit of a THP written after MADV_FREE.
             mteBugInResults("large", "pmd-protect-loses-dirty", "mprotect+thp+madv-free", "EmptyEntryReadsZero")
-                    .withOrigin("fixed in Linux 6.12.111 by \"x86/mm: Fix user-space data loss with MADV_FREE and THP\"")
+                    .withOrigin(
+                            "fixed in Linux 6.12.111 by \"x86/mm: Fix user-space data loss with MADV_FREE and THP\"")
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         public void change(int mm, int va, long pte) {

@@ -45,12 +45,13 @@ final class KsmBugs {
                         }
                     }),
             // KSM ignores an extra reference when it write-protects a page.
-            mteBug("fork", "ksm-protect-ignores-references", "swap+ksm", AGREEMENT).replacing(Ksm.class, k -> new Ksm(k) {
-                @Override
-                protected boolean hasExtraReference(int pfn, boolean busy) {
-                    return false;
-                }
-            }),
+            mteBug("fork", "ksm-protect-ignores-references", "swap+ksm", AGREEMENT)
+                    .replacing(Ksm.class, k -> new Ksm(k) {
+                        @Override
+                        protected boolean hasExtraReference(int pfn, boolean busy) {
+                            return false;
+                        }
+                    }),
             // KSM maps a merged page without taking a reference.
             mteBug("fork", "ksm-forgets-reference", "swap+ksm", "RefcountMatchesReferences")
                     .replacing(Ksm.class, k -> new Ksm(k) {

@@ -119,12 +119,13 @@ final class LargeBugs {
                         }
                     }),
             // A large folio is split despite an extra reference.
-            mteBug("large", "split-ignores-references", "swap+split", AGREEMENT).replacing(Split.class, k -> new Split(k) {
-                @Override
-                protected boolean hasExtraReference(int pfn, boolean busy) {
-                    return false;
-                }
-            }),
+            mteBug("large", "split-ignores-references", "swap+split", AGREEMENT)
+                    .replacing(Split.class, k -> new Split(k) {
+                        @Override
+                        protected boolean hasExtraReference(int pfn, boolean busy) {
+                            return false;
+                        }
+                    }),
             // Large folio migration copies only the first page's tags.
             mteBug("large", "migrate-copies-first-tags-only", "tiny-large-migrate", AGREEMENT)
                     .replacing(Migrate.class, k -> new Migrate(k) {

@@ -96,7 +96,11 @@ final class MigrateBugs {
                         protected void putDestination(int to) {}
                     }),
             // Migration frees a page that a migration entry still points to.
-            mteBug("migrate", "finish-forgets-migration-entries", "swap+mprotect+migration", "MigrationEntryPageIsLocked")
+            mteBug(
+                            "migrate",
+                            "finish-forgets-migration-entries",
+                            "swap+mprotect+migration",
+                            "MigrationEntryPageIsLocked")
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean hasMigrationEntries(int pfn) {

@@ -21,12 +21,13 @@ final class MremapBugs {
 
     static final List<SeededBug> ALL = List.of(
             // mremap leaves swap entries behind.
-            mteBug("vma", "mremap-skips-swap-entries", "tiny-mremap", AGREEMENT).replacing(Mremap.class, k -> new Mremap(k) {
-                @Override
-                protected int nextToMove(int mm, int from, int last) {
-                    return k.mms.firstWithPage(mm, from, last);
-                }
-            }),
+            mteBug("vma", "mremap-skips-swap-entries", "tiny-mremap", AGREEMENT)
+                    .replacing(Mremap.class, k -> new Mremap(k) {
+                        @Override
+                        protected int nextToMove(int mm, int from, int last) {
+                            return k.mms.firstWithPage(mm, from, last);
+                        }
+                    }),
             // mremap does not clear the old PTE.
             mteBug("vma", "mremap-keeps-old-pte", "tiny-mremap", "MapcountMatchesMappings")
                     .replacing(Mremap.class, k -> new Mremap(k) {

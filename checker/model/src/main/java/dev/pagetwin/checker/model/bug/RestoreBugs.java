@@ -76,13 +76,14 @@ final class RestoreBugs {
                         }
                     }),
             // A restore erases saved tags that a clean swap cache page still needs.
-            mteBug("swap", "restore-erases-saved-tags", "tiny-sync", "NoLostTags").replacingHooks(() -> new MteSwapTags() {
-                @Override
-                protected void restore(int slot, int pfn, byte[] tags) {
-                    super.restore(slot, pfn, tags);
-                    erase(slot);
-                }
-            }),
+            mteBug("swap", "restore-erases-saved-tags", "tiny-sync", "NoLostTags")
+                    .replacingHooks(() -> new MteSwapTags() {
+                        @Override
+                        protected void restore(int slot, int pfn, byte[] tags) {
+                            super.restore(slot, pfn, tags);
+                            erase(slot);
+                        }
+                    }),
             // A restore sets PG_mte_tagged before it writes the tags.
             mteBug("swap", "restore-sets-flag-early", "tiny-sync", "FlagAfterTags")
                     .withOrigin("the ordering bug described in commit e059853d14ca")

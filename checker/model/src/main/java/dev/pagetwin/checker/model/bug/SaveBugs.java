@@ -80,12 +80,13 @@ final class SaveBugs {
                         }
                     }),
             // Swap-out of a zero-filled page does not save its tags.
-            mteBug("swap", "save-skips-zeroes", "tiny-sync", "NoLostTags").replacing(Reclaim.class, k -> new Reclaim(k) {
-                @Override
-                protected boolean prepareToSwap(int pfn, int slot) {
-                    return k.frames.data(pfn) == 0 || super.prepareToSwap(pfn, slot);
-                }
-            }),
+            mteBug("swap", "save-skips-zeroes", "tiny-sync", "NoLostTags")
+                    .replacing(Reclaim.class, k -> new Reclaim(k) {
+                        @Override
+                        protected boolean prepareToSwap(int pfn, int slot) {
+                            return k.frames.data(pfn) == 0 || super.prepareToSwap(pfn, slot);
+                        }
+                    }),
             // A failed zswap store leaves the slot's old content.
             mteBug("swap", "failed-store-keeps-older-content", "tiny-sync", "NoLostData")
                     .replacing(Reclaim.class, k -> new Reclaim(k) {

@@ -35,13 +35,14 @@ final class ServiceBugs {
                         }
                     }),
             // A save copies the tags from a buffer that it has freed.
-            mteBug("swap", "save-reads-freed-buffer", "tiny-sync", "NoLostTags").replacingHooks(() -> new BufferedSave() {
-                @Override
-                protected boolean storeAndFree(int slot, byte[] buffer) {
-                    env().freeTagStorage(buffer);
-                    return store(slot, buffer);
-                }
-            }),
+            mteBug("swap", "save-reads-freed-buffer", "tiny-sync", "NoLostTags")
+                    .replacingHooks(() -> new BufferedSave() {
+                        @Override
+                        protected boolean storeAndFree(int slot, byte[] buffer) {
+                            env().freeTagStorage(buffer);
+                            return store(slot, buffer);
+                        }
+                    }),
             // Tag storage hooks never release a block.
             tagStorageBug("tagstorage-hooks-keep-block", "tag-storage+zap", "NoLeakedTagStorage")
                     .inDesign(hooked(() -> new CountedBlocks() {

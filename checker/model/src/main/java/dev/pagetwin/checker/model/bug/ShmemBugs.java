@@ -107,12 +107,13 @@ final class ShmemBugs {
                         }
                     }),
             // fork treats a shared mapping as private.
-            mteBug("shmem", "shmem-fork-copies-ptes", "swap+fork+shmem", AGREEMENT).replacing(Fork.class, k -> new Fork(k) {
-                @Override
-                protected boolean needsCopy(int mm, int va) {
-                    return true;
-                }
-            }),
+            mteBug("shmem", "shmem-fork-copies-ptes", "swap+fork+shmem", AGREEMENT)
+                    .replacing(Fork.class, k -> new Fork(k) {
+                        @Override
+                        protected boolean needsCopy(int mm, int va) {
+                            return true;
+                        }
+                    }),
             // Migration of a shmem page leaves the old page in the page cache.
             mteBug("shmem", "migrate-forgets-file", "swap+migration+shmem", "SharedPteMapsFilePage")
                     .withOrigin("synthetic, based on \"fix shmem xarray update during migration\"")

@@ -61,12 +61,13 @@ final class TagBugs {
             // Two processes race to initialise the tags of one page.
             mteBug("vma", "tag-lock-ignored", "swap+fork+mprotect", "TagLockHasOneHolder")
                     .withOrigin("fixed in Linux 6.2 by commit d77e59a8fccd")
-                    .inDesign(BugBuilder.referenceWithHooks(ClearsWithoutLock::new).with(Mapping.class, k -> new Mapping(k) {
-                        @Override
-                        public boolean waitsForTags(long pte) {
-                            return false;
-                        }
-                    })),
+                    .inDesign(BugBuilder.referenceWithHooks(ClearsWithoutLock::new)
+                            .with(Mapping.class, k -> new Mapping(k) {
+                                @Override
+                                public boolean waitsForTags(long pte) {
+                                    return false;
+                                }
+                            })),
             // Without the tag lock, a second initialisation wipes stored tags.
             mteBug("vma", "tag-init-without-lock", "tiny-tag-init", "ProgramReadsItsTags")
                     .withOrigin("synthetic, based on commit d77e59a8fccd")
@@ -109,14 +110,15 @@ final class TagBugs {
                         }
                     }),
             // The allocator does not zero the tags of a new PROT_MTE page.
-            mteBug("access", "new-page-keeps-tags", "swap+mremap", "FlagAfterTags").replacingHooks(() -> new MteSwapTags() {
-                @Override
-                public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
-                    if (zeroTags) {
-                        env().setTagged(pfn);
-                    }
-                }
-            }),
+            mteBug("access", "new-page-keeps-tags", "swap+mremap", "FlagAfterTags")
+                    .replacingHooks(() -> new MteSwapTags() {
+                        @Override
+                        public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
+                            if (zeroTags) {
+                                env().setTagged(pfn);
+                            }
+                        }
+                    }),
             // A freed page keeps PG_mte_tagged.
             mteBug("access", "free-keeps-flag", "swap+mremap", "FreePageHasNoState")
                     .replacingHooks(() -> new MteSwapTags() {

@@ -116,7 +116,8 @@ public final class BoundsReader {
         int tags = nextSizeValue(words, "tags").parseNumber(1, MAX_VALUES);
         int data = nextSizeValue(words, "data").parseNumber(1, MAX_VALUES);
         // An optional size that is left out means no shmem pages, no large folios, one swap device, or no contpte.
-        int offsets = words.nextHasKey("offsets") ? nextSizeValue(words, "offsets").parseNumber(1, MAX_OFFSETS) : 0;
+        int offsets =
+                words.nextHasKey("offsets") ? nextSizeValue(words, "offsets").parseNumber(1, MAX_OFFSETS) : 0;
         int order = words.nextHasKey("order") ? nextSizeValue(words, "order").parseNumber(1, maxOrder(pages)) : 0;
         int devices = words.nextHasKey("devices") ? parseDeviceCount(nextSizeValue(words, "devices"), slots, order) : 1;
         int cont = words.nextHasKey("cont") ? parseContPtes(nextSizeValue(words, "cont")) : 0;
@@ -186,7 +187,8 @@ public final class BoundsReader {
     public static Profile readProfile(WordCursor words) throws CexException {
         // "save" says when tags are saved for swap, and "device" says whether the swap device is synchronous.
         SaveAt save = FieldCursor.parseChoice(nextProfileValue(words, "save"), SaveAt.values(), ValueText::text);
-        String slotCache = FieldCursor.parseChoice(nextProfileValue(words, "slotcache"), new String[] {"on", "off"}, text -> text);
+        String slotCache =
+                FieldCursor.parseChoice(nextProfileValue(words, "slotcache"), new String[] {"on", "off"}, text -> text);
         Device device = FieldCursor.parseChoice(nextProfileValue(words, "device"), Device.values(), ValueText::text);
         // With "scrub", the kernel zeroes the tags of every new page.
         boolean scrub = words.nextHasKey("scrub");

@@ -179,7 +179,8 @@ public final class CexPrinter {
     }
 
     private void printField(String name, String value) {
-        CexTextWrapper.wrap(pad(name, CexLimits.FIELD_NAME_WIDTH), value, CexLimits.WRAP_WIDTH).forEach(this::printLine);
+        CexTextWrapper.wrap(pad(name, CexLimits.FIELD_NAME_WIDTH), value, CexLimits.WRAP_WIDTH)
+                .forEach(this::printLine);
     }
 
     private void printLine(String text) {

@@ -65,7 +65,8 @@ public final class DesignField {
     public static void requireSameParameters(Counterexample cex, Design design) {
         String given = of(design);
         boolean isBuiltIn = cex.bug() != null || Designs.named(cex.design()) != null;
-        boolean isSameClass = DesignParameters.withoutParameters(given).equals(DesignParameters.withoutParameters(cex.design()));
+        boolean isSameClass =
+                DesignParameters.withoutParameters(given).equals(DesignParameters.withoutParameters(cex.design()));
         if (!isBuiltIn && isSameClass && !given.equals(cex.design())) {
             throw new BadInput(cex.id() + ": found the design " + given + ", expected the file's " + cex.design()
                     + "; give the same parameters, or edit the file's design line");

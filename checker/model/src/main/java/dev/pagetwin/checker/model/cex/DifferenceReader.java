@@ -37,7 +37,8 @@ final class DifferenceReader {
     /**
      * Reads a column that begins with {@code side}, which is "spec" or "impl", and returns the value after that word.
      */
-    private static String parseLabelledValue(List<Word> columns, int index, String side, Line line) throws CexException {
+    private static String parseLabelledValue(List<Word> columns, int index, String side, Line line)
+            throws CexException {
         Word word = index < columns.size() ? columns.get(index) : line.endOfLine();
         if (!word.text().startsWith(side + " ")) {
             throw word.unexpected("two spaces, " + side + " and a value");

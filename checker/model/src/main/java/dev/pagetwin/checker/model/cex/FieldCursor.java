@@ -68,7 +68,8 @@ final class FieldCursor {
         WordCursor words = next();
         Word word = words.next();
         if (!CexTextRules.isDesignName(word.text())) {
-            throw word.unexpected("the name of a design (a-z, 0-9, - and ., at most " + CexLimits.MAX_NAME_LENGTH + ")");
+            throw word.unexpected(
+                    "the name of a design (a-z, 0-9, - and ., at most " + CexLimits.MAX_NAME_LENGTH + ")");
         }
         words.requireEndOfLine();
         return word.text();
@@ -84,7 +85,8 @@ final class FieldCursor {
 
     static String parsePresetName(Word word) throws CexException {
         if (!CexTextRules.isPresetName(word.text())) {
-            throw word.unexpected("the name of a preset (a-z, 0-9, - and +, at most " + CexLimits.MAX_NAME_LENGTH + ")");
+            throw word.unexpected(
+                    "the name of a preset (a-z, 0-9, - and +, at most " + CexLimits.MAX_NAME_LENGTH + ")");
         }
         return word.text();
     }

@@ -86,7 +86,10 @@ final class LineCursor {
         Line line = new Line(file, text.toString(), pieces);
         if (CexTextRules.length(line.text()) > CexLimits.MAX_LINE_LENGTH) {
             int over = line.text().offsetByCodePoints(0, CexLimits.MAX_LINE_LENGTH);
-            throw line.error(over, "a line of " + CexTextRules.length(line.text()) + " characters", "at most " + CexLimits.MAX_LINE_LENGTH);
+            throw line.error(
+                    over,
+                    "a line of " + CexTextRules.length(line.text()) + " characters",
+                    "at most " + CexLimits.MAX_LINE_LENGTH);
         }
         return line;
     }

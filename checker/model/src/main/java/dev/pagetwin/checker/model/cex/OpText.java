@@ -88,12 +88,11 @@ public final class OpText {
         }
         PteRace access = Raced.accessDuring(op);
         if (access != null) {
-            String racingAccess =
-                    switch (access.access()) {
-                        case LOAD -> "a load marks";
-                        case STORE -> "a store marks";
-                        case GUP -> "GUP-fast reads";
-                    };
+            String racingAccess = switch (access.access()) {
+                case LOAD -> "a load marks";
+                case STORE -> "a store marks";
+                case GUP -> "GUP-fast reads";
+            };
             text += " while " + racingAccess + " " + access.va();
         }
         return Raced.hasLockRace(op) ? text + " while another CPU holds a lock of the design" : text;

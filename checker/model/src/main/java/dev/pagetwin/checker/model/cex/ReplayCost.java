@@ -73,7 +73,10 @@ public final class ReplayCost {
 
     /** The cost of one state in a report, which has a row for each PTE, page and slot. */
     private static long reportRowsPerState(Bounds bounds) {
-        return (long) bounds.mms() * bounds.vas() + bounds.pages() + bounds.slots() + stateElements(bounds) / TAGS_PER_ROW;
+        return (long) bounds.mms() * bounds.vas()
+                + bounds.pages()
+                + bounds.slots()
+                + stateElements(bounds) / TAGS_PER_ROW;
     }
 
     /** The number of final steps whose states a report shows. */
@@ -94,7 +97,8 @@ public final class ReplayCost {
 
     /** Like {@link #tooLongToReplay}, for a single run on a design. */
     public static @Nullable String tooLongToRun(Counterexample cex) {
-        return messageIfOverLimit(costOfStep(cex.bounds()) * cex.steps().size(), "comparisons in its replay", MAX_REPLAY, cex);
+        return messageIfOverLimit(
+                costOfStep(cex.bounds()) * cex.steps().size(), "comparisons in its replay", MAX_REPLAY, cex);
     }
 
     /** An error message if a trace of all states would exceed {@link #MAX_RECORDED}, else null. */

@@ -120,7 +120,8 @@ final class Unquoter {
         if (skipsOptionalHarm) {
             nextField++;
         }
-        boolean isNextField = nextField < FieldCursor.NAMES.size() && text.startsWith(FieldCursor.NAMES.get(nextField) + " ");
+        boolean isNextField =
+                nextField < FieldCursor.NAMES.size() && text.startsWith(FieldCursor.NAMES.get(nextField) + " ");
         if (isNextField) {
             nextField++;
         }

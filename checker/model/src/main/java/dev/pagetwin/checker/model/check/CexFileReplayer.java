@@ -80,7 +80,8 @@ public final class CexFileReplayer {
     }
 
     /** Replays every file, even if some cannot be read. */
-    static CexFileReplayer replayAll(List<Path> files, @Nullable Design userDesign, Compare compare, RunContext context) {
+    static CexFileReplayer replayAll(
+            List<Path> files, @Nullable Design userDesign, Compare compare, RunContext context) {
         CexFileReplayer replayer = new CexFileReplayer(userDesign, compare);
         for (Path file : files) {
             if (context.stop().shouldStop()) {

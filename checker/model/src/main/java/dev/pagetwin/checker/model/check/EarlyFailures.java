@@ -58,8 +58,8 @@ public final class EarlyFailures {
         Preset preset = new Preset(PRESET, "the bounds of a failure", bug.bounds(), Preset.MORE, Set.of());
         RandomSearch.FailingRun found =
                 new RandomSearch.FailingRun(preset, bug.run().ops(), bug.run().failure());
-        Counterexample cex = Watchdog.watch(
-                () -> new RandomFailureShrinker(context.seed(), context.stop()).shrink(Designs.reference(), Compare.STATE, found));
+        Counterexample cex = Watchdog.watch(() -> new RandomFailureShrinker(context.seed(), context.stop())
+                .shrink(Designs.reference(), Compare.STATE, found));
         TestResult result = writer.write(cex, Designs.reference(), Wrap.words("", String.valueOf(bug.getMessage())));
         return resultOf(result, cex);
     }

@@ -13,8 +13,8 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.PairModelSource;
 import dev.pagetwin.checker.model.explore.ExplorationSettings;
+import dev.pagetwin.checker.model.explore.PairModelSource;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.report.ExploreReport;
 import dev.pagetwin.checker.model.report.html.ExplorePage;
@@ -159,8 +159,8 @@ public record ExhaustiveCheck(
                 verbose ? report.verboseLines() : summary.briefLines(report, tableNotes),
                 report.conclusion(),
                 report.json(),
-                verdictLine ->
-                        ExplorePage.of(report, FailureResults.linksToPage(cex), throughput).html(verdictLine));
+                verdictLine -> ExplorePage.of(report, FailureResults.linksToPage(cex), throughput)
+                        .html(verdictLine));
         return new SearchOutcome(result, report.monitorsForReview());
     }
 
@@ -222,9 +222,10 @@ public record ExhaustiveCheck(
         try {
             // A "trusting" search assumes that the specification is correct, and saves time by not checking the
             // specification's own invariants. It loses some statistics, which a JUnit test does not print anyway.
-            questions = new ExhaustivePlan(this).questions().stream()
-                    .map(question -> question.withTrustInSpecification(true))
-                    .toList();
+            questions = new ExhaustivePlan(this)
+                    .questions().stream()
+                            .map(question -> question.withTrustInSpecification(true))
+                            .toList();
         } catch (Unsupported limit) {
             // Report the design's untested parts, and why this search was skipped.
             List<TestResult> tests = new ArrayList<>(DesignCoverage.gapResults(design));
@@ -268,6 +269,7 @@ public record ExhaustiveCheck(
             return null;
         }
         // The failing steps are already a shortest run. They are only simplified and described.
-        return ExhaustiveTraceSimplifier.toCounterexample(design, last.compareForReplay(), wanted, last.settings().preset(), failing);
+        return ExhaustiveTraceSimplifier.toCounterexample(
+                design, last.compareForReplay(), wanted, last.settings().preset(), failing);
     }
 }

@@ -4,8 +4,8 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.PresetSelection;
-import dev.pagetwin.checker.model.explore.PairModelSource;
 import dev.pagetwin.checker.model.explore.ExplorationSettings;
+import dev.pagetwin.checker.model.explore.PairModelSource;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Preset;
@@ -45,7 +45,8 @@ record ExhaustivePlan(ExhaustiveCheck check) {
             // The search must be able to save and restore the design's state.
             Explorer.requireSnapshots(design, questions.get(0).preset());
         }
-        boolean isUnlimited = check.depth() == ExplorationSettings.NO_DEPTH_LIMIT && check.maxStates() == Long.MAX_VALUE;
+        boolean isUnlimited =
+                check.depth() == ExplorationSettings.NO_DEPTH_LIMIT && check.maxStates() == Long.MAX_VALUE;
         if (isUnlimited) {
             // This throws if the design has infinitely many states, since the search would never end.
             design.checkFinite();
@@ -61,7 +62,8 @@ record ExhaustivePlan(ExhaustiveCheck check) {
                 ? DesignPresets.forExhaustiveSearch(preset, design)
                 : DesignPresets.withProfileOfDesign(preset, design);
         // A question without a design searches the specification alone.
-        ExplorationSettings question = ExplorationSettings.wholePreset(adapted, check.specOnly() ? null : design, usesSymmetry())
+        ExplorationSettings question = ExplorationSettings.wholePreset(
+                        adapted, check.specOnly() ? null : design, usesSymmetry())
                 .withCompare(check.compare())
                 .withDepthLimit(check.depth())
                 .withMaxStates(check.maxStates());

@@ -69,7 +69,10 @@ final class ExhaustiveSummary {
                         Heading.NOT_TESTED,
                         DesignCoverage.skippedRunsLine(DesignPresets.skipReasons(plan.selectedPresets(), design)));
         if (!report.coverage().operationsNeverRun().isEmpty()) {
-            scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(3, report.coverage().operationsNeverRun()));
+            scope.add(
+                    Heading.NOT_TESTED,
+                    "operations that never ran: "
+                            + Phrases.first(3, report.coverage().operationsNeverRun()));
         }
         // The summary must stay short. It leaves room for the verdict and one other line, and refers to --verbose for
         // the rest.
@@ -127,7 +130,8 @@ final class ExhaustiveSummary {
      * allows.
      */
     private static List<String> notesOnOtherChoices(List<ExplorationResult> rows) {
-        long differing = rows.stream().mapToLong(ExplorationResult::stepsWithOtherChoice).sum();
+        long differing =
+                rows.stream().mapToLong(ExplorationResult::stepsWithOtherChoice).sum();
         return differing == 0
                 ? List.of()
                 : List.of(DesignCoverage.noteOnOtherChoices(Phrases.count(differing, "transition")));

@@ -11,8 +11,8 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.explain.ShortestRunProof;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.PairModelSource;
 import dev.pagetwin.checker.model.explore.ExplorationSettings;
+import dev.pagetwin.checker.model.explore.PairModelSource;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.explore.engine.Search;
 import dev.pagetwin.checker.model.explore.engine.SearchProgress;
@@ -130,7 +130,8 @@ public record Explorer(Options options) {
         ExplorationSettings question = proof.searchForShorterRun(design.origin().allowsSymmetryInProofs());
         requireSnapshots(design, question.preset());
         ExplorationResult answer = explore(question, context.stop(), context.progress(), new Throughput());
-        boolean isConclusive = answer.failingSteps() != null || answer.outcome().status() == SearchResult.Status.EXHAUSTED;
+        boolean isConclusive =
+                answer.failingSteps() != null || answer.outcome().status() == SearchResult.Status.EXHAUSTED;
         return isConclusive ? proof.shortestCounterexample(answer) : null;
     }
 }

@@ -35,7 +35,8 @@ public final class FailureResults {
      * pagetwin appends cleanup steps to the steps of a user's file or test. This text ends a sentence that explains
      * them.
      */
-    static final String CLEANUP_EXPLANATION = "the cleanup, which finishes all calls, reads every page back and frees it.";
+    static final String CLEANUP_EXPLANATION =
+            "the cleanup, which finishes all calls, reads every page back and frees it.";
 
     private FailureResults() {}
 
@@ -67,7 +68,8 @@ public final class FailureResults {
         lines.addAll(CexText.steps(failure, recording));
         int ownSteps = file.counterexample().allSteps().size();
         if (divergence.step() > ownSteps) {
-            lines.addAll(Wrap.words("", "The file's last step is " + ownSteps + ". The others are from " + CLEANUP_EXPLANATION));
+            lines.addAll(Wrap.words(
+                    "", "The file's last step is " + ownSteps + ". The others are from " + CLEANUP_EXPLANATION));
         }
         lines.add("");
         lines.addAll(FailureAdvice.relatedFiles(failure, design));
@@ -114,9 +116,10 @@ public final class FailureResults {
 
         String replayCommand = ReplayCommands.forCexFile(
                 cex, design, file.toAbsolutePath().normalize().toString());
-        TestResult test = resultWithoutFile(cex).withHtml(() -> CexPage.ofFailure(cex, run, design, replayCommand)
-                .withAdvice(designNotes)
-                .html());
+        TestResult test = resultWithoutFile(cex)
+                .withHtml(() -> CexPage.ofFailure(cex, run, design, replayCommand)
+                        .withAdvice(designNotes)
+                        .html());
 
         boolean isWritten = context.tryWrite(() -> CexFiles.write(file, cex));
         if (!isWritten) {

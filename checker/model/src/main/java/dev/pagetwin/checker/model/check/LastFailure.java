@@ -51,6 +51,8 @@ public final class LastFailure {
                 design.name() + " still fails the steps of the last failure; see " + shrunk.id()
                         + Counterexamples.EXTENSION,
                 document,
-                verdict -> new RunPage("check", verdict, List.of(), FailureResults.linksToPage(shrunk), List.of(), document).html());
+                verdict -> new RunPage(
+                                "check", verdict, List.of(), FailureResults.linksToPage(shrunk), List.of(), document)
+                        .html());
     }
 }

@@ -199,7 +199,8 @@ public final class RandomCheck {
 
         boolean searchedEverything = settings.presets().isEmpty() && failure == null;
         // Some parts of a design can be called untested only after a search of all presets.
-        List<String> untested = searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.untestedParts();
+        List<String> untested =
+                searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.untestedParts();
         RandomCheckSummary summary =
                 new RandomCheckSummary(design, /* isUserDesign= */ userDesign != null, selectedPresets);
         CheckReport report = new CheckReport(
@@ -221,7 +222,8 @@ public final class RandomCheck {
                 untested);
         List<String> summaryLines = settings.verbose()
                 ? summary.verboseLines(report)
-                : summary.briefLines(report, schedule.progressAfter(search.runs()).describeOmissions(), linesOfCaller);
+                : summary.briefLines(
+                        report, schedule.progressAfter(search.runs()).describeOmissions(), linesOfCaller);
         return result(report, summaryLines, budgeted.throughput());
     }
 

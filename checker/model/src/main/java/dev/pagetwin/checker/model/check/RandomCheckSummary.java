@@ -87,6 +87,8 @@ record RandomCheckSummary(Design design, boolean isUserDesign, List<Preset> sele
      */
     private static List<String> notesOnOtherChoices(Coverage coverage) {
         List<String> differing = coverage.differing();
-        return differing.isEmpty() ? List.of() : List.of(DesignCoverage.noteOnOtherChoices(Phrases.first(3, differing)));
+        return differing.isEmpty()
+                ? List.of()
+                : List.of(DesignCoverage.noteOnOtherChoices(Phrases.first(3, differing)));
     }
 }

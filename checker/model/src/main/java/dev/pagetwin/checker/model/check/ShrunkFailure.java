@@ -35,7 +35,10 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
      * @param isNew selects the failures that may be reported instead
      */
     static ShrunkFailure ofRandomSearch(
-            RunSchedule schedule, RandomSearch.FailingRun found, Predicate<RandomSearch.FailingRun> isNew, RunContext context) {
+            RunSchedule schedule,
+            RandomSearch.FailingRun found,
+            Predicate<RandomSearch.FailingRun> isNew,
+            RunContext context) {
         RandomFailureShrinker shrinker = new RandomFailureShrinker(context.seed(), context.stop());
         Supplier<Counterexample> shrinking =
                 () -> shrinker.shrinkOrFindShorter(schedule, found, isNew, context.progress());

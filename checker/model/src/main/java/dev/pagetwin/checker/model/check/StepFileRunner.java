@@ -73,7 +73,8 @@ public final class StepFileRunner {
     TestResult run(Path path, boolean isOnlyFile) {
         try {
             return runSteps(
-                    path, StepFile.parse(path.toString(), CexFiles.readUnparsed(path).bytes()));
+                    path,
+                    StepFile.parse(path.toString(), CexFiles.readUnparsed(path).bytes()));
         } catch (NotApplicable reason) {
             return ModelVerdicts.judge(new Inapplicable(path.toString(), String.valueOf(reason.getMessage())));
         } catch (CexException | BadInput e) {
@@ -109,7 +110,10 @@ public final class StepFileRunner {
         // The cleanup finishes all calls, reads every page back and frees it, which can reveal a failure.
         Cleanup.end(run);
         if (run.hasFailed()) {
-            return shrinkAndWrite(path, run, Wrap.words("", "The steps of " + path + " fail in " + FailureResults.CLEANUP_EXPLANATION));
+            return shrinkAndWrite(
+                    path,
+                    run,
+                    Wrap.words("", "The steps of " + path + " fail in " + FailureResults.CLEANUP_EXPLANATION));
         }
         Run.showOutput(file.bounds(design), design, compare, ownSteps);
         return ModelVerdicts.judge(new Agreed(path.toString(), lines.wrongResult(), lines.linesWithoutEffect(), notes))
@@ -134,7 +138,8 @@ public final class StepFileRunner {
                 Preset.MORE,
                 Set.of());
         Counterexample cex = new RandomFailureShrinker(context.seed(), context.stop())
-                .shrinkWithSameOperationKinds(design, compare, new RandomSearch.FailingRun(preset, failed.ops(), failed.failure()))
+                .shrinkWithSameOperationKinds(
+                        design, compare, new RandomSearch.FailingRun(preset, failed.ops(), failed.failure()))
                 .withSource("hand-written steps");
         return FailureResults.fileWriter(context).write(cex, design, notes);
     }

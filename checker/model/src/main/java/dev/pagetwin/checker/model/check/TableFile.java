@@ -91,8 +91,8 @@ final class TableFile {
         if (saved == null) {
             return null;
         }
-        ExplorationResult row =
-                new ExplorationResult(question, saved.outcome(), /* failingSteps= */ null, saved.bytes(), saved.nanos());
+        ExplorationResult row = new ExplorationResult(
+                question, saved.outcome(), /* failingSteps= */ null, saved.bytes(), saved.nanos());
         table.add(row);
         reusedRows++;
         return row;

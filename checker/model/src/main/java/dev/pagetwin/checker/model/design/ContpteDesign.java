@@ -27,7 +27,8 @@ import java.util.function.Function;
  */
 public record ContpteDesign(String name, Paths paths, List<Cpu> cpus) implements Design {
     /** contpte as merged: transparent to core mm. */
-    public static final ContpteDesign MERGED = withPageTables("mte-contpte", k -> new ContpteTables(k.geometry, k.frames, k.arch));
+    public static final ContpteDesign MERGED =
+            withPageTables("mte-contpte", k -> new ContpteTables(k.geometry, k.frames, k.arch));
 
     /** contpte without the flush in a fold or an unfold, where the CPU allows that. */
     public static final ContpteDesign BBML3 = new ContpteDesign(
@@ -36,7 +37,8 @@ public record ContpteDesign(String name, Paths paths, List<Cpu> cpus) implements
             Cpu.ALL);
 
     /** Version 2 of the contpte patch series. */
-    public static final ContpteDesign V2 = withPageTables("contpte-v2", k -> new ContpteV2(k.geometry, k.frames, k.arch))
+    public static final ContpteDesign V2 = withPageTables(
+                    "contpte-v2", k -> new ContpteV2(k.geometry, k.frames, k.arch))
             .with(Zap.class, k -> new Zap(k) {
                 @Override
                 protected long clear(int mm, @VpnNo int va, ZapReason reason) {

@@ -183,7 +183,8 @@ public final class DesignPresets {
      */
     public static Preset forExhaustiveSearch(Preset preset, Design design) {
         Preset adapted = withProfileOfDesign(preset, design);
-        boolean hasOneTagBitPerPage = preset.bounds().tags() == 2 && preset.bounds().granules() == 1;
+        boolean hasOneTagBitPerPage =
+                preset.bounds().tags() == 2 && preset.bounds().granules() == 1;
         if (design == Designs.reference() || !hasOneTagBitPerPage) {
             return adapted;
         }

@@ -35,8 +35,9 @@ public final class PresetSelection {
             return ofFeatures(optionName, name);
         }
         if (namesWidenedPreset) {
-            throw new BadInput(optionName + ": found '" + name + "', expected the twin of a preset that swaps to one slot "
-                    + "or forks once; see pagetwin list presets");
+            throw new BadInput(
+                    optionName + ": found '" + name + "', expected the twin of a preset that swaps to one slot "
+                            + "or forks once; see pagetwin list presets");
         }
         throw BadInput.unknown(optionName, name, "a preset", Presets.names(), "list presets");
     }

@@ -51,7 +51,8 @@ public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile,
             new StoreDesign("mte-with-data", /* canSaveAtUnmap= */ false, profile -> new MteWithData());
 
     /** Keeps a page with one tag throughout without an allocation. */
-    public static final Design INLINE = new StoreDesign("mte-inline", /* canSaveAtUnmap= */ false, profile -> new MteInline());
+    public static final Design INLINE =
+            new StoreDesign("mte-inline", /* canSaveAtUnmap= */ false, profile -> new MteInline());
 
     @Override
     public Profile profile(Profile profile) {

@@ -56,7 +56,8 @@ public final class CounterexampleDrafts {
      *
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
-    public static Counterexample ofHandChosenSteps(Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
+    public static Counterexample ofHandChosenSteps(
+            Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
         ReferenceBug.throwIfReferenceFailsToo(bounds, design, run.ops());
         Minimal minimal = new Minimal(run.ops().size(), /* from= */ null, Minimal.Claim.BY_HAND);
         Counterexample draft = Counterexample.ofFailingRun(

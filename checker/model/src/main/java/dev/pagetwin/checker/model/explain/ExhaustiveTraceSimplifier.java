@@ -101,7 +101,8 @@ public final class ExhaustiveTraceSimplifier {
      *
      * @throws Unsupported if the run does not fail at its last operation
      */
-    public static Run simplifyKeepingLength(Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
+    public static Run simplifyKeepingLength(
+            Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
         Run found = Run.of(preset.bounds(), design, compare, ops);
         boolean tookAllSteps = found.ops().size() == ops.size();
         // A replay that fails too early has not repeated the failure, and counts as no failure.

@@ -79,7 +79,10 @@ public final class RandomFailureShrinker {
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
     public Counterexample shrinkOrFindShorter(
-            RunSchedule schedule, RandomSearch.FailingRun found, Predicate<RandomSearch.FailingRun> wanted, Progress progress) {
+            RunSchedule schedule,
+            RandomSearch.FailingRun found,
+            Predicate<RandomSearch.FailingRun> wanted,
+            Progress progress) {
         Design design = schedule.design();
         Counterexample first = shrink(design, schedule.compare(), found);
         if (first.steps().size() <= READABLE_STEPS) {
@@ -90,7 +93,8 @@ public final class RandomFailureShrinker {
                 /* steps= */ 0,
                 /* max= */ 0);
         FailureIdentity identity = FailureIdentity.of(found.divergence());
-        Predicate<RandomSearch.FailingRun> isSameFailure = other -> identity.matches(other.divergence()) && wanted.test(other);
+        Predicate<RandomSearch.FailingRun> isSameFailure =
+                other -> identity.matches(other.divergence()) && wanted.test(other);
         Limit budget =
                 Limit.ofSteps(STEPS_FOR_SHORTER_FAILURE / design.stepCost()).withStopSignal(stop);
         RandomSearch.FailingRun shorter =
@@ -108,7 +112,8 @@ public final class RandomFailureShrinker {
      * @param allowed the operations that the run may use up to its divergence
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
-    public Counterexample shrinkJqwikFailure(Design design, Compare compare, RandomSearch.FailingRun found, Predicate<Op> allowed) {
+    public Counterexample shrinkJqwikFailure(
+            Design design, Compare compare, RandomSearch.FailingRun found, Predicate<Op> allowed) {
         return shrinkAndDescribe(design, compare, found, allowed).withSource("jqwik, seed " + seed);
     }
 
@@ -159,7 +164,8 @@ public final class RandomFailureShrinker {
         if (!SizeShrinker.appliesTo(bounds, found.ops().size())) {
             return found;
         }
-        SizedRun smaller = newSizeShrinker(design, compare, found, allowed, stop).shrink();
+        SizedRun smaller =
+                newSizeShrinker(design, compare, found, allowed, stop).shrink();
         Run replay = Run.of(smaller.bounds(), design, compare, smaller.ops());
         Divergence divergence = replay.divergence();
         // The design may be a patch to existing code. If the smaller run also fails without the patch, then shrinking

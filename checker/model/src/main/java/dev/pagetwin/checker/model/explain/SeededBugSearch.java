@@ -38,13 +38,17 @@ public final class SeededBugSearch {
      * @param stepsBeforeShrinking the run before shrinking; empty if there is none
      */
     public record SearchedBug(
-            SeededBug bug, long stepsSearched, @Nullable Counterexample counterexample, List<Op> stepsBeforeShrinking) {}
+            SeededBug bug,
+            long stepsSearched,
+            @Nullable Counterexample counterexample,
+            List<Op> stepsBeforeShrinking) {}
 
     /** Runs random tests in the seeded bug's preset until one reproduces it, then shrinks that run. */
     public SearchedBug findAndShrink(SeededBug bug, Compare compare, Limit limit, Progress progress) {
         Preset preset = Presets.get(bug.preset());
         RandomSearch search = new RandomSearch(preset, bug.design(), compare);
-        RandomSearch.FailingRun found = search.run(seed, limit.withStopSignal(stop), progress, run -> bug.isShownBy(run.divergence()));
+        RandomSearch.FailingRun found =
+                search.run(seed, limit.withStopSignal(stop), progress, run -> bug.isShownBy(run.divergence()));
         long steps = search.coverage().steps();
         if (found == null) {
             return new SearchedBug(bug, steps, /* counterexample= */ null, /* stepsBeforeShrinking= */ List.of());
@@ -53,8 +57,8 @@ public final class SeededBugSearch {
         FailureIdentity identity = new FailureIdentity(found.divergence().failure(), bug.propertiesToBreak());
         MinimisedRun minimised =
                 CounterexampleDrafts.minimise(preset.bounds(), bug.design(), compare, found.ops(), identity, stop);
-        Counterexample draft = CounterexampleDrafts.draftOf(
-                bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
+        Counterexample draft =
+                CounterexampleDrafts.draftOf(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
         // The search for harm may take as many steps as the search for the bug has taken.
         long stepsForHarm = Math.max(CounterexampleDrafts.MIN_STEPS_FOR_HARM, steps);
         Counterexample described =

@@ -60,7 +60,8 @@ public final class ShortestRunProof {
         int maxSteps = Math.max(1, cex.steps().size() - 1);
         // A race can stand for a step of its own, and would make the run shorter but no simpler.
         boolean races = cex.ops().stream().anyMatch(Raced.class::isInstance);
-        return ExplorationSettings.wholePreset(races ? presetToSearch() : presetToSearch().withoutRaces(), design, symmetry)
+        return ExplorationSettings.wholePreset(
+                        races ? presetToSearch() : presetToSearch().withoutRaces(), design, symmetry)
                 .withCompare(cex.compare())
                 .onlyMatching(identity::matches)
                 .withDepthLimit(maxSteps);
@@ -92,6 +93,9 @@ public final class ShortestRunProof {
             return cex.withMinimal(new Minimal(steps, from, Minimal.Claim.SHORTEST));
         }
         Minimal minimal = new Minimal(shorter.size(), from == null ? steps : from, Minimal.Claim.SHORTEST);
-        return cex.withRun(ExhaustiveTraceSimplifier.simplifyKeepingLength(presetToSearch(), design, cex.compare(), shorter, identity.broken()), minimal);
+        return cex.withRun(
+                ExhaustiveTraceSimplifier.simplifyKeepingLength(
+                        presetToSearch(), design, cex.compare(), shorter, identity.broken()),
+                minimal);
     }
 }

@@ -138,8 +138,7 @@ final class ContpteExpander extends MachineExpander {
             return;
         }
         // These are the accesses of another CPU to the blocks that the operation has just written.
-        Set<PteRace> races =
-                settings.preset().hasRaces() ? impl.raceWindows().inWrittenBlocks() : Set.of();
+        Set<PteRace> races = settings.preset().hasRaces() ? impl.raceWindows().inWrittenBlocks() : Set.of();
         emitIfExplained(action, kernel.snapshot(loadedSnapshot), sink);
         for (PteRace race : races) {
             if (setsBit(race) && race.isPossible(loaded.machine())) {

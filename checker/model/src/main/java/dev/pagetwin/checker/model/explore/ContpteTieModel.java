@@ -38,15 +38,17 @@ public final class ContpteTieModel extends TieModel {
     static final String RACED = "raced transitions";
 
     /** The names of the search's counters: one for each step of the core, and then {@link #RACED}. */
-    static final List<String> COUNTERS = Stream.concat(
-                    CoreStep.namesOf(ContpteBlocks.class).stream(), Stream.of(RACED))
+    static final List<String> COUNTERS = Stream.concat(CoreStep.namesOf(ContpteBlocks.class).stream(), Stream.of(RACED))
             .toList();
 
     private final Design design;
 
     /** @throws IllegalArgumentException unless the tie {@link #covers} the preset */
     public ContpteTieModel(Preset preset, Design design) {
-        super(ExplorationSettings.wholePreset(preset, design, /* symmetry= */ false), ContpteBlocks.class, covers(preset));
+        super(
+                ExplorationSettings.wholePreset(preset, design, /* symmetry= */ false),
+                ContpteBlocks.class,
+                covers(preset));
         this.design = design;
     }
 

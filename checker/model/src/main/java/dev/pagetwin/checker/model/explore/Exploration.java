@@ -48,8 +48,8 @@ public final class Exploration {
      *
      * @throws E if the back end's cluster fails
      */
-    public static <E extends Exception> ExplorationResult run(ExplorationSettings settings, Options options, Searcher<E> searcher)
-            throws E {
+    public static <E extends Exception> ExplorationResult run(
+            ExplorationSettings settings, Options options, Searcher<E> searcher) throws E {
         long startNanos = System.nanoTime();
         AtomicLong peakBytes = new AtomicLong();
         PairModel model = new PairModel(settings);

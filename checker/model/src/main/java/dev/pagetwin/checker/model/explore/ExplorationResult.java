@@ -36,7 +36,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param nanos elapsed nanoseconds
  */
 public record ExplorationResult(
-        ExplorationSettings settings, SearchResult outcome, @Nullable List<Op> failingSteps, long peakBytes, long nanos) {
+        ExplorationSettings settings,
+        SearchResult outcome,
+        @Nullable List<Op> failingSteps,
+        long peakBytes,
+        long nanos) {
     /** Whether every reachable state was visited. */
     public boolean isExhausted() {
         // The engine also reports EXHAUSTED if it ran out of states because those at the depth limit were not expanded.
@@ -126,7 +130,9 @@ public record ExplorationResult(
      * page in none of them.
      */
     public boolean featuresNeverTogether() {
-        return isExhausted() && statesWithFeaturesTogether() == 0 && !settings.preset().features().isEmpty();
+        return isExhausted()
+                && statesWithFeaturesTogether() == 0
+                && !settings.preset().features().isEmpty();
     }
 
     /**
@@ -225,7 +231,8 @@ public record ExplorationResult(
                 continue;
             }
             for (Rejection reason : opKind.rejections()) {
-                counts.put(opKind.name() + " " + reason.text(), counter(CoverageCounters.indexOfRejection(kind, reason)));
+                counts.put(
+                        opKind.name() + " " + reason.text(), counter(CoverageCounters.indexOfRejection(kind, reason)));
             }
         }
         return counts;

@@ -70,17 +70,20 @@ public record ExplorationSettings(
 
     /** A copy with a depth limit. */
     public ExplorationSettings withDepthLimit(int steps) {
-        return new ExplorationSettings(preset, design, compare, symmetry, steps, maxStates, wantedFailures, trustsSpecification);
+        return new ExplorationSettings(
+                preset, design, compare, symmetry, steps, maxStates, wantedFailures, trustsSpecification);
     }
 
     /** A copy with a limit on the number of states. */
     public ExplorationSettings withMaxStates(long states) {
-        return new ExplorationSettings(preset, design, compare, symmetry, depth, states, wantedFailures, trustsSpecification);
+        return new ExplorationSettings(
+                preset, design, compare, symmetry, depth, states, wantedFailures, trustsSpecification);
     }
 
     /** A copy that judges the design in this way. */
     public ExplorationSettings withCompare(Compare comparison) {
-        return new ExplorationSettings(preset, design, comparison, symmetry, depth, maxStates, wantedFailures, trustsSpecification);
+        return new ExplorationSettings(
+                preset, design, comparison, symmetry, depth, maxStates, wantedFailures, trustsSpecification);
     }
 
     /** A copy with another {@link #trustsSpecification}. */

@@ -5,8 +5,8 @@ import dev.pagetwin.checker.model.explore.engine.Sink;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Implementation;
-import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.QuickChecks;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Kernel;
@@ -172,7 +172,8 @@ final class PairExpander extends MachineExpander {
      */
     private void countDesignConditions(Sink sink) {
         int counter = CoverageCounters.FIRST_DESIGN_CONDITION;
-        for (boolean holds : impl.ownProperties().conditionsReached(loaded.machine()).values()) {
+        for (boolean holds :
+                impl.ownProperties().conditionsReached(loaded.machine()).values()) {
             if (holds) {
                 sink.count(counter);
             }
@@ -285,7 +286,11 @@ final class PairExpander extends MachineExpander {
     private int countAllocationsOf(int action, Op save) {
         kernel.restore();
         kernel.setMayHaveChanged(true);
-        quick.runAndCheckEvents(actionTable.binding(action), save, loaded.machine(), save.step(loaded.machine()).result());
+        quick.runAndCheckEvents(
+                actionTable.binding(action),
+                save,
+                loaded.machine(),
+                save.step(loaded.machine()).result());
         return impl.allocationsOfLastStep();
     }
 }

@@ -176,7 +176,8 @@ final class PairStepJudge {
             }
         } else {
             kernel.restore();
-            divergence = checker.step(op, loaded.machine(), loaded.successorDepth()).divergence();
+            divergence =
+                    checker.step(op, loaded.machine(), loaded.successorDepth()).divergence();
         }
         // The quick checks have refused the step. If it now passes, the design is not deterministic.
         if (divergence == null) {
@@ -195,7 +196,8 @@ final class PairStepJudge {
     private void acceptRefined(int action, JudgedStep refined, @Nullable Machine refusedState, Sink sink) {
         CoverageCounters.countMonitors(oracleOfChecker.appliedMonitors(), sink);
         if (!loaded.isTakingVariant()) {
-            progressProof.noteTransition(loaded.machine(), action, refined.outcome().machine());
+            progressProof.noteTransition(
+                    loaded.machine(), action, refined.outcome().machine());
         }
         if (refined.differsFromReference()) {
             sink.count(CoverageCounters.STEPS_WITH_OTHER_CHOICE);

@@ -40,7 +40,8 @@ final class ProgressProof {
         remaining = RemainingWork.distanceToEndOfTeardown(state);
         idle = RemainingWork.stepsUntilIdle(state) == 0;
         found = false;
-        sink.count(CoverageCounters.indexOfProgressProperty(idle ? Liveness.TEARDOWN_FREES_ALL : Liveness.CALLS_FINISH));
+        sink.count(
+                CoverageCounters.indexOfProgressProperty(idle ? Liveness.TEARDOWN_FREES_ALL : Liveness.CALLS_FINISH));
     }
 
     /** Notes a transition whose successor the search will visit. */
@@ -50,7 +51,8 @@ final class ProgressProof {
         }
         boolean mayLowerMeasure = idle ? actionTable.tearsDown(action) : actionTable.finishes(action);
         if (mayLowerMeasure) {
-            found = RemainingWork.distanceToEndOfTeardown(after) < remaining && Finishing.counts(actionTable.op(action), before);
+            found = RemainingWork.distanceToEndOfTeardown(after) < remaining
+                    && Finishing.counts(actionTable.op(action), before);
         }
     }
 

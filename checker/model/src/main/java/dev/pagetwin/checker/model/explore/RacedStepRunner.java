@@ -154,7 +154,12 @@ final class RacedStepRunner {
      * specification allows for this race.
      */
     private void judgeLoadOrStore(
-            int action, Raced op, PteRace race, QuickChecks.RacedStepResult run, Set<RaceEffect> seenEffects, Sink sink) {
+            int action,
+            Raced op,
+            PteRace race,
+            QuickChecks.RacedStepResult run,
+            Set<RaceEffect> seenEffects,
+            Sink sink) {
         if (run.appliedMonitors() == QuickChecks.WRONG) {
             judge.judgeInFull(action, sink);
             return;

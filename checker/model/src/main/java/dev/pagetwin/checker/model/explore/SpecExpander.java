@@ -35,7 +35,8 @@ final class SpecExpander extends MachineExpander {
     @Override
     public void emitInitialStates(Sink sink) {
         loaded.moveBeforeInitialState();
-        emitSpecification(ACTION_OF_INITIAL_STATE, Machine.boot(settings.preset().bounds()), sink);
+        emitSpecification(
+                ACTION_OF_INITIAL_STATE, Machine.boot(settings.preset().bounds()), sink);
     }
 
     @Override

@@ -28,7 +28,8 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
 
     @Override
     public final void emitInitialStates(Sink sink) {
-        emitSpecification(ACTION_OF_INITIAL_STATE, Machine.boot(settings.preset().bounds()), sink);
+        emitSpecification(
+                ACTION_OF_INITIAL_STATE, Machine.boot(settings.preset().bounds()), sink);
     }
 
     @Override

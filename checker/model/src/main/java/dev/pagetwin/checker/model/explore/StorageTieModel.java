@@ -26,7 +26,10 @@ public final class StorageTieModel extends TieModel {
 
     /** @throws IllegalArgumentException unless the tie {@link #covers} the preset */
     public StorageTieModel(Preset preset) {
-        super(ExplorationSettings.wholePreset(preset, /* design= */ null, /* symmetry= */ true), DynamicTagStorage.class, covers(preset));
+        super(
+                ExplorationSettings.wholePreset(preset, /* design= */ null, /* symmetry= */ true),
+                DynamicTagStorage.class,
+                covers(preset));
     }
 
     /** Whether the preset lends tag storage to the page allocator. With {@code claim=always} it never does. */

@@ -80,7 +80,8 @@ public final class ThrowSites {
                 .map(frame -> ", from " + fileAndLine(frame))
                 .collect(Collectors.joining());
         String location = fileAndLine(frames.get(0)) + ", in " + frames.get(0).getMethodName() + callers;
-        return new ThrowSite(location, ExceptionText.typeAndMessage(e), /* inDesign= */ false, /* isEndlessLoop= */ false);
+        return new ThrowSite(
+                location, ExceptionText.typeAndMessage(e), /* inDesign= */ false, /* isEndlessLoop= */ false);
     }
 
     /** Whether the reference implementation has thrown this, and not on behalf of a user's design. */
@@ -121,10 +122,15 @@ public final class ThrowSites {
             return null;
         }
         if (e instanceof HangDetector.Hang) {
-            return new ThrowSite(fileAndLine(frame), ExceptionText.firstLineOfMessage(e), /* inDesign= */ true, /* isEndlessLoop= */ true);
+            return new ThrowSite(
+                    fileAndLine(frame),
+                    ExceptionText.firstLineOfMessage(e),
+                    /* inDesign= */ true,
+                    /* isEndlessLoop= */ true);
         }
         // The message of a lock violation, or of an exception of the JVM, is clear without the name of its class.
-        boolean messageSaysAll = e instanceof LockRules.Violation || (ExceptionText.isThrownByJvm(e) && e.getMessage() != null);
+        boolean messageSaysAll =
+                e instanceof LockRules.Violation || (ExceptionText.isThrownByJvm(e) && e.getMessage() != null);
         return new ThrowSite(
                 fileAndLine(frame) + ", in " + frame.getMethodName(),
                 messageSaysAll ? ExceptionText.firstLineOfMessage(e) : ExceptionText.typeAndMessage(e),

@@ -39,7 +39,8 @@ final class DefaultStepBudget {
         if (isWrittenInC) {
             return STEPS_FOR_C;
         }
-        int presets = DesignPresets.supportedBy(Presets.forRandomTests(), design).size();
+        int presets =
+                DesignPresets.supportedBy(Presets.forRandomTests(), design).size();
         return design.hasOnlyHooks() ? Math.max(MIN_STEPS, STEPS_PER_PRESET * presets) : STEPS_FOR_CORE_MM;
     }
 }

@@ -107,7 +107,8 @@ public final class RandomSearch {
     }
 
     /** Executes the replays that are still due, on the caller's thread. Returns the first wanted failure, or null. */
-    private @Nullable FailingRun replaySeededBugs(long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
+    private @Nullable FailingRun replaySeededBugs(
+            long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
         while (runs < schedule.replayCount() && !limit.stop().shouldStop()) {
             progress.at("replaying seeded bugs", 0, limit.steps());
             int count = (int) Math.min(RUNS_PER_BATCH, schedule.replayCount() - runs);
@@ -126,7 +127,8 @@ public final class RandomSearch {
     }
 
     /** Hands rounds of batches to the workers. Returns the first wanted failure, or null at the limit. */
-    private @Nullable FailingRun executeBatches(long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
+    private @Nullable FailingRun executeBatches(
+            long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
         long stepsBefore = coverage.steps();
         // The first round starts even if the replays have used up a short time limit.
         boolean isFirstRound = limit.steps() > 0 && !limit.stop().shouldStop();

@@ -28,7 +28,8 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
      * @param unwanted the failures that the batch went on past
      * @param found the failure of the last run, which ended the batch, or null
      */
-    public record BatchResult(BatchTotals tested, List<RandomSearch.FailingRun> unwanted, RandomSearch.@Nullable FailingRun found) {}
+    public record BatchResult(
+            BatchTotals tested, List<RandomSearch.FailingRun> unwanted, RandomSearch.@Nullable FailingRun found) {}
 
     /** The run with this index in the batch. */
     PlannedRun planRun(RunSchedule schedule, int index) {

@@ -206,7 +206,8 @@ public record CheckReport(
             reasons.add("not covered within the budget: " + Phrases.first(MAX_NAMES_IN_MESSAGE, never));
         }
         if (!replayed.bugsNotReproduced().isEmpty()) {
-            reasons.add("bugs without a counterexample: " + Phrases.first(MAX_NAMES_IN_MESSAGE, replayed.bugsNotReproduced()));
+            reasons.add("bugs without a counterexample: "
+                    + Phrases.first(MAX_NAMES_IN_MESSAGE, replayed.bugsNotReproduced()));
         }
         return new Gaps("coverage", reasons);
     }

@@ -105,7 +105,8 @@ public record ExploreReport(
         List<?> ops = counterexample == null ? last.failingSteps() : counterexample.steps();
         String steps = Phrases.count(ops == null ? 0 : ops.size(), "step");
         String where = last.settings().preset().name() + " in " + steps;
-        String breaks = counterexample == null ? "" : ", " + counterexample.divergence().brief();
+        String breaks =
+                counterexample == null ? "" : ", " + counterexample.divergence().brief();
         return where + breaks + (cexFileName == null ? "" : "; see " + cexFileName);
     }
 
@@ -130,8 +131,9 @@ public record ExploreReport(
      * its failure has a counterexample, which is reported separately.
      */
     public List<TestResult> tests() {
-        return tests(
-                rows.stream().filter(row -> !isFailure(row) || counterexample == null).toList());
+        return tests(rows.stream()
+                .filter(row -> !isFailure(row) || counterexample == null)
+                .toList());
     }
 
     /** One result for each of the given presets, and one for each gap that concerns no single preset. */
@@ -223,7 +225,10 @@ public record ExploreReport(
 
     /** The names of the broken monitors that do not fail a run, but ask a person to review the design. */
     public List<String> monitorsForReview() {
-        return rows.stream().flatMap(row -> row.monitorsBrokenForReview().stream()).distinct().toList();
+        return rows.stream()
+                .flatMap(row -> row.monitorsBrokenForReview().stream())
+                .distinct()
+                .toList();
     }
 
     /** The trace of a violation in the specification itself, which has no counterexample file. */

@@ -79,7 +79,8 @@ public final class FailureAdvice {
             lines.addAll(new DesignEvidence(failure, recording, design.probe()).lines());
         } else if (isBugInBuiltInDesign(cex, design)) {
             lines.addAll(thrownAt(failure));
-            lines.add("step " + cex.ops().size() + " starts in " + CheckoutPaths.implementationFile(lastOperation(cex)));
+            lines.add(
+                    "step " + cex.ops().size() + " starts in " + CheckoutPaths.implementationFile(lastOperation(cex)));
         }
         return lines;
     }

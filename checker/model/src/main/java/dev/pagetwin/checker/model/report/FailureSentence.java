@@ -86,7 +86,8 @@ public final class FailureSentence {
     }
 
     /** Describes a failing step that is a read and has returned a wrong value; null for any other step. */
-    private static @Nullable String describeWrongResult(Counterexample.Step step, Divergence failure, StoreHistory stores) {
+    private static @Nullable String describeWrongResult(
+            Counterexample.Step step, Divergence failure, StoreHistory stores) {
         if (!(ValueText.parseResult(failure.implResult("")) instanceof Result.Value found)
                 || !(step.result() instanceof Result.Value expected)) {
             return null;

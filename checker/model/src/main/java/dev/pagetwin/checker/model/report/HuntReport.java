@@ -40,7 +40,8 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
 
     /** Whether every bug was found. */
     public boolean foundAllBugs() {
-        return bugsNotSearched.isEmpty() && rows.stream().allMatch(row -> row.search().counterexample() != null);
+        return bugsNotSearched.isEmpty()
+                && rows.stream().allMatch(row -> row.search().counterexample() != null);
     }
 
     private boolean hasFiles() {
@@ -89,7 +90,8 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
                 .count();
 
         String bugCount = Phrases.count(rows.size() + bugsNotSearched.size(), "bug");
-        String interruption = bugsNotSearched.isEmpty() ? "" : ", interrupted before " + Phrases.count(bugsNotSearched.size(), "bug");
+        String interruption =
+                bugsNotSearched.isEmpty() ? "" : ", interrupted before " + Phrases.count(bugsNotSearched.size(), "bug");
         return found + " of " + bugCount + " found" + interruption;
     }
 

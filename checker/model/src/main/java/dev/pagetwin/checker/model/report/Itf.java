@@ -66,7 +66,9 @@ public final class Itf {
         return new Trace(
                 new TraceMeta("ITF", FORMAT, source, status, title),
                 List.of("action", "spec", "impl"),
-                recording.snapshots().stream().map(snapshot -> state(snapshot, steps)).toList());
+                recording.snapshots().stream()
+                        .map(snapshot -> state(snapshot, steps))
+                        .toList());
     }
 
     private static TraceState state(RecordedRun.StepSnapshot snapshot, List<Counterexample.Step> steps) {
@@ -79,7 +81,8 @@ public final class Itf {
             action = OpText.of(step.op()) + " = " + result;
             meta = new StepMeta(Ops.kindOf(step.op()).name(), arguments(step.op()), result);
         }
-        return new TraceState(new StateMeta(snapshot.step(), meta), action, toItf(snapshot.spec()), toItf(snapshot.impl()));
+        return new TraceState(
+                new StateMeta(snapshot.step(), meta), action, toItf(snapshot.spec()), toItf(snapshot.impl()));
     }
 
     private static Map<String, String> arguments(Op op) {

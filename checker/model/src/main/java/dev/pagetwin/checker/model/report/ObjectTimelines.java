@@ -82,11 +82,13 @@ public final class ObjectTimelines {
      */
     public static List<ObjectTimeline> mostRelevant(List<ObjectTimeline> timelines, ReportFocus focus, int limit) {
         // False sorts before true.
-        Comparator<ObjectTimeline> mostRelevantFirst = Comparator.comparing((ObjectTimeline timeline) -> !focus.isAbout(timeline.symbols()))
+        Comparator<ObjectTimeline> mostRelevantFirst = Comparator.comparing(
+                        (ObjectTimeline timeline) -> !focus.isAbout(timeline.symbols()))
                 .thenComparing(timeline -> !timeline.sidesEverDiffer())
                 .thenComparing(timeline -> !timeline.kind().isSummary())
                 .thenComparingInt(timeline -> -timeline.lastChangedAt());
-        Set<ObjectTimeline> kept = timelines.stream().sorted(mostRelevantFirst).limit(limit).collect(Collectors.toSet());
+        Set<ObjectTimeline> kept =
+                timelines.stream().sorted(mostRelevantFirst).limit(limit).collect(Collectors.toSet());
         return timelines.stream().filter(kept::contains).toList();
     }
 
@@ -107,13 +109,18 @@ public final class ObjectTimelines {
         List<ObjectTimeline> changed = ofChangedObjects(recording);
         // The focus is the part of a long run that the report shows. Keep only the changes in its steps.
         List<ObjectTimeline> inFocus = changed.stream()
-                .flatMap(timeline -> timeline.restrictedToSteps(recording.focus().steps()).stream())
+                .flatMap(
+                        timeline -> timeline.restrictedToSteps(recording.focus().steps()).stream())
                 .toList();
         List<ObjectTimeline> timelines = mostRelevant(inFocus, recording.focus(), MAX_TIMELINES_IN_TEXT);
-        int width = timelines.stream().mapToInt(timeline -> timeline.name().length()).max().orElse(0);
+        int width = timelines.stream()
+                .mapToInt(timeline -> timeline.name().length())
+                .max()
+                .orElse(0);
         List<String> lines = new ArrayList<>();
         for (ObjectTimeline timeline : timelines) {
-            String prefix = "  " + timeline.name() + " ".repeat(width - timeline.name().length()) + "  ";
+            String prefix =
+                    "  " + timeline.name() + " ".repeat(width - timeline.name().length()) + "  ";
             List<String> changes = timeline.changes().stream()
                     .map(change -> change.step() + ": " + change.text())
                     .toList();
@@ -132,7 +139,8 @@ public final class ObjectTimelines {
      * @param view describes some kinds of objects in a state
      * @param onlyIfSidesDiffer whether to leave out the objects on which specification and implementation always agree
      */
-    private void addTimelines(Function<RecordedRun.StepSnapshot, Map<TimelineKind.Key, BothSides>> view, boolean onlyIfSidesDiffer) {
+    private void addTimelines(
+            Function<RecordedRun.StepSnapshot, Map<TimelineKind.Key, BothSides>> view, boolean onlyIfSidesDiffer) {
         Map<TimelineKind.Key, BothSides> latest = view.apply(snapshots.get(0));
         Map<TimelineKind.Key, List<Change>> changesByObject = new LinkedHashMap<>();
         latest.keySet().forEach(object -> changesByObject.put(object, new ArrayList<>()));

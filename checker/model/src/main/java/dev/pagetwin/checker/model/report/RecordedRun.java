@@ -52,7 +52,8 @@ public record RecordedRun(
      * @param implOnly implementation-only state; empty if unreadable
      * @param events the hardware events of the step
      */
-    public record StepSnapshot(int step, Side spec, @Nullable Side impl, ImplOnlyState implOnly, List<HardwareEvent> events) {}
+    public record StepSnapshot(
+            int step, Side spec, @Nullable Side impl, ImplOnlyState implOnly, List<HardwareEvent> events) {}
 
     /** A state and its reference counts. */
     public record Side(Machine machine, Accounting accounting) {}
@@ -78,7 +79,11 @@ public record RecordedRun(
 
     /** Runs the operations on the design, up to the first divergence, and records every state. */
     public static RecordedRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        return replay(new TracedTwin(bounds, design, compare), ops, ReportFocus.ofAllSteps(ops.size()), /* firstRecordedStep= */ 0);
+        return replay(
+                new TracedTwin(bounds, design, compare),
+                ops,
+                ReportFocus.ofAllSteps(ops.size()),
+                /* firstRecordedStep= */ 0);
     }
 
     /** The first step whose state is recorded; 0 is boot. */

@@ -26,9 +26,9 @@ public record ReplaySummary(
 
     /** How many files were replayed, failed and were skipped, with the reasons for skipping. */
     public String countsAndReasons() {
-        StringBuilder text =
-                new StringBuilder(Phrases.count(filesReplayed, "counterexample") + " replayed, " + (filesReplayed - filesAsExpected) + " failed, "
-                        + skippedByReason.values().stream().mapToInt(Integer::intValue).sum() + " skipped");
+        StringBuilder text = new StringBuilder(Phrases.count(filesReplayed, "counterexample") + " replayed, "
+                + (filesReplayed - filesAsExpected) + " failed, "
+                + skippedByReason.values().stream().mapToInt(Integer::intValue).sum() + " skipped");
         skippedByReason.forEach((reason, count) -> text.append(" (" + count + ": " + reason + ")"));
         return text.toString();
     }

@@ -71,7 +71,8 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
         }
         if (ops.size() <= SHORT_RUN) {
             return new ReportFocus(
-                    suspects.stream().limit(MAX_IDS).toList(), ofAllSteps(ops.size()).steps());
+                    suspects.stream().limit(MAX_IDS).toList(),
+                    ofAllSteps(ops.size()).steps());
         }
         List<Set<String>> idsByStep = idsByStep(bounds, design, ops);
         suspects.addAll(idsByStep.get(ops.size() - 1));
@@ -146,7 +147,8 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
     boolean isAboutField(FieldChange change) {
         return NUMBER.matcher(change.text())
                 .results()
-                .anyMatch(number -> suspectSymbols.contains("s" + number.group()) || suspectSymbols.contains("v" + number.group()));
+                .anyMatch(number ->
+                        suspectSymbols.contains("s" + number.group()) || suspectSymbols.contains("v" + number.group()));
     }
 
     /** Whether any of these symbols names an object that the failure is about. */

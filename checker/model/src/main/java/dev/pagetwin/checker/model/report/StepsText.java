@@ -153,7 +153,8 @@ public final class StepsText {
     /** The start of a step's line: the mark of the failing step, the number, and the indentation. */
     private String margin(int number) {
         String mark = number == cex.steps().size() ? "> " : "  ";
-        String rightAlignedNumber = " ".repeat(numberWidth - String.valueOf(number).length()) + number;
+        String rightAlignedNumber =
+                " ".repeat(numberWidth - String.valueOf(number).length()) + number;
         String indentation = continuesCall(number) ? NESTED : "";
         return mark + rightAlignedNumber + "  " + indentation;
     }

@@ -84,7 +84,8 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
         if (!compare.permitsDesignChoices() || answer.equals(specified.result())) {
             return exactly(specified);
         }
-        return new AllowedOutcome(Refinement.outcome(op, before, answer), /* differsFromReference= */ true, /* lostDirtyBit= */ false);
+        return new AllowedOutcome(
+                Refinement.outcome(op, before, answer), /* differsFromReference= */ true, /* lostDirtyBit= */ false);
     }
 
     /**
@@ -94,7 +95,8 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
      *
      * @param outcomes one outcome for each order in which the step and the access may take effect
      */
-    private static AllowedOutcome pickRaceOutcome(PteRace access, Result answer, Implementation impl, List<Outcome> outcomes) {
+    private static AllowedOutcome pickRaceOutcome(
+            PteRace access, Result answer, Implementation impl, List<Outcome> outcomes) {
         Outcome withLostDirtyBit = null;
         for (Outcome candidate : outcomes) {
             Machine actual = impl.machine(candidate.machine());

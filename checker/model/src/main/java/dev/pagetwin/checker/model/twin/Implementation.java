@@ -93,7 +93,8 @@ public final class Implementation {
     public Result run(Op op) {
         events = List.of();
         log.stepListener.stepBegins();
-        long resultCode = op instanceof Bulk bulk ? stepRunner.runBulk(bulk) : runWithoutDecoding(Binding.forOperation(op), op);
+        long resultCode =
+                op instanceof Bulk bulk ? stepRunner.runBulk(bulk) : runWithoutDecoding(Binding.forOperation(op), op);
         log.stepListener.stepEnds();
         return decode(resultCode);
     }

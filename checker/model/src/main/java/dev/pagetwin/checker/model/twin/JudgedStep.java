@@ -16,7 +16,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param divergence the failure, or null
  */
 public record JudgedStep(
-        Outcome outcome, boolean differsFromReference, @Nullable Divergence divergence) {
+        Outcome outcome,
+        boolean differsFromReference,
+        @Nullable Divergence divergence) {
     static JudgedStep passed(Result result, Machine after, boolean differsFromReference) {
         return new JudgedStep(new Outcome(result, after), differsFromReference, /* divergence= */ null);
     }

@@ -259,7 +259,8 @@ public final class LivenessCheck<S extends Object> {
         }
         StatePath place = StatePath.named(StatePath.MEMORY_IN_USE + describeStepsTo(visit));
         Difference difference = new Difference(place, "none", String.join(", ", left));
-        return new Stall(Liveness.TEARDOWN_FREES_ALL, difference, /* isProven= */ true, stepsTo(visit, /* next= */ null));
+        return new Stall(
+                Liveness.TEARDOWN_FREES_ALL, difference, /* isProven= */ true, stepsTo(visit, /* next= */ null));
     }
 
     /** The steps from the checked state to this one, as in " after munmap, zap". */

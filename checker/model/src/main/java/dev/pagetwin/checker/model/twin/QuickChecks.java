@@ -97,7 +97,8 @@ public final class QuickChecks {
      * @param hardwareUpdate the update of the young or dirty bit by hardware, or null if the access changed no PTE
      * @param overlapped whether the access really happened during the step, and not after it
      */
-    public record RacedStepResult(Result result, int appliedMonitors, HardwareEvent.@Nullable Marked hardwareUpdate, boolean overlapped) {}
+    public record RacedStepResult(
+            Result result, int appliedMonitors, HardwareEvent.@Nullable Marked hardwareUpdate, boolean overlapped) {}
 
     /**
      * Runs a step with its race, and checks the hardware events. The caller checks the result, because the correct
@@ -202,7 +203,8 @@ public final class QuickChecks {
     public boolean isExactlyInValidState(Machine spec) {
         try {
             return isExactlyIn(spec)
-                    && oracle.brokenStateInvariants(spec, impl.expectedAccounting(spec)).isEmpty();
+                    && oracle.brokenStateInvariants(spec, impl.expectedAccounting(spec))
+                            .isEmpty();
         } catch (Throwable e) {
             lastFailure = CaughtExceptions.findRealFailure(e);
             return false;

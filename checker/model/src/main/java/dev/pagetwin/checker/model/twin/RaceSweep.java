@@ -44,8 +44,9 @@ public final class RaceSweep {
     public Op withFailingRace(List<Op> earlier, Machine before, Op op) {
         Implementation alone = bootAndReplay(earlier);
         QuickChecks checks = new QuickChecks(alone, monitors);
-        boolean failsAlone =
-                checks.runAndCheckEvents(Binding.forOperation(op), op, before, op.apply(before).result()) == QuickChecks.WRONG;
+        boolean failsAlone = checks.runAndCheckEvents(
+                        Binding.forOperation(op), op, before, op.apply(before).result())
+                == QuickChecks.WRONG;
         if (failsAlone) {
             return op;
         }

@@ -98,7 +98,12 @@ public final class StepChecker {
             // Reading the state runs the design's code, so reset the budget that detects an endless loop.
             HangDetector.resetBudget(impl.kernel().geometry());
             return judgeAgainst(
-                    /* op= */ null, spec, AllowedOutcome.exactly(unchanged), Result.OK, /* events= */ List.of(), number);
+                    /* op= */ null,
+                    spec,
+                    AllowedOutcome.exactly(unchanged),
+                    Result.OK,
+                    /* events= */ List.of(),
+                    number);
         } catch (Throwable e) {
             return judgeCrash(unchanged, e, number);
         }
@@ -111,7 +116,12 @@ public final class StepChecker {
      * @param answer the implementation's result
      */
     private JudgedStep judgeAgainst(
-            @Nullable Op op, Machine before, AllowedOutcome allowed, Result answer, List<HardwareEvent> events, int number) {
+            @Nullable Op op,
+            Machine before,
+            AllowedOutcome allowed,
+            Result answer,
+            List<HardwareEvent> events,
+            int number) {
         Machine spec = allowed.machine();
         if (compare == Compare.RESULTS && answer.equals(allowed.result())) {
             return JudgedStep.passed(answer, spec, /* differsFromReference= */ false);
@@ -144,14 +154,16 @@ public final class StepChecker {
         }
         // Throws if the kernel's data structures are inconsistent.
         impl.kernel().checkRep();
-        boolean differsFromReference = allowed.differsFromReference() || !after.machine().equals(spec);
+        boolean differsFromReference =
+                allowed.differsFromReference() || !after.machine().equals(spec);
         // The next step starts from the observed state.
         return JudgedStep.passed(answer, impl.withSpreadDirtyBits(after.machine()), differsFromReference);
     }
 
     /** Whether the two sides differ, although the comparison leaves the design no choices. */
     private boolean hasForbiddenDifference(AllowedOutcome allowed, Result answer, ObservedState after) {
-        return !compare.permitsDesignChoices() && !differences(allowed, answer, after).isEmpty();
+        return !compare.permitsDesignChoices()
+                && !differences(allowed, answer, after).isEmpty();
     }
 
     /** The differences in the result and, unless only results are compared, in the state. */

@@ -56,7 +56,9 @@ interface Stepper<S extends Object> {
             @Override
             public Stepped<Snapshot> step(Snapshot state, Op op) {
                 kernel.restore(state);
-                return new Stepped<>(ResultDecoder.decode(Binding.forOperation(op).callWithHangDetection(kernel, op)), kernel.snapshot(state));
+                return new Stepped<>(
+                        ResultDecoder.decode(Binding.forOperation(op).callWithHangDetection(kernel, op)),
+                        kernel.snapshot(state));
             }
 
             @Override

@@ -54,7 +54,8 @@ public final class UnshrunkFailure extends RuntimeException {
      */
     static UnshrunkFailure endless(
             Design design, Bounds bounds, Compare compare, List<Op> ops, StackTraceElement loop) {
-        Divergence divergence = Divergence.ofException(ops.size(), Watchdog.errorForHangIn(loop), /* broken= */ List.of());
+        Divergence divergence =
+                Divergence.ofException(ops.size(), Watchdog.errorForHangIn(loop), /* broken= */ List.of());
         String reason = "The step was given up after " + Watchdog.MAX_SECONDS + " seconds of CPU time.";
         UnshrunkFailure failure = new UnshrunkFailure(reason, design, bounds, compare, ops, divergence);
         failure.isEndless = true;

@@ -75,8 +75,8 @@ class BugCatalogueTest {
                 .map(bug -> DynamicTest.dynamicTest(bug.id(), () -> {
                     var preset = Objects.requireNonNull(Presets.named(bug.preset()));
                     var search = new RandomSearch(preset, bug.design(), bug.compare());
-                    var found =
-                            search.run(79, Limit.ofSteps(BUDGET), Progress.NONE, run -> bug.isShownBy(run.divergence()));
+                    var found = search.run(
+                            79, Limit.ofSteps(BUDGET), Progress.NONE, run -> bug.isShownBy(run.divergence()));
                     assertThat(found).as("not found in " + BUDGET + " steps").isNotNull();
                 }));
     }

@@ -21,7 +21,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class TagStorageDesignTest {
     private static @Nullable Integer divergesAfter(Design design, String preset) throws IOException {
-        ExplorationSettings question = ExplorationSettings.wholePreset(Objects.requireNonNull(Presets.named(preset)), design, /* symmetry= */ true);
+        ExplorationSettings question = ExplorationSettings.wholePreset(
+                Objects.requireNonNull(Presets.named(preset)), design, /* symmetry= */ true);
         ExplorationResult explored = Exploration.run(question, Options.defaults());
         List<?> failing = explored.failingSteps();
         return failing == null ? null : failing.size();

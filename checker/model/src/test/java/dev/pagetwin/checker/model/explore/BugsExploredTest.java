@@ -65,7 +65,9 @@ class BugsExploredTest {
             SeededBug bug = Objects.requireNonNull(SeededBugs.named(id));
             ExplorationSettings off = ExplorationSettings.wholePreset(preset(bug), bug.design(), /* symmetry= */ false)
                     .onlyMatching(bug::isShownBy);
-            assertThat(Exploration.run(off, Options.defaults()).failingSteps()).as(id).hasSize(bug.shortest());
+            assertThat(Exploration.run(off, Options.defaults()).failingSteps())
+                    .as(id)
+                    .hasSize(bug.shortest());
         }
     }
 
@@ -77,7 +79,8 @@ class BugsExploredTest {
                                 .onlyMatching(bug::isShownBy),
                         Options.defaults())
                 .failingSteps());
-        Counterexample shortest = ExhaustiveTraceSimplifier.toCounterexample(bug.design(), Compare.STATE, bug, preset(bug), failing);
+        Counterexample shortest =
+                ExhaustiveTraceSimplifier.toCounterexample(bug.design(), Compare.STATE, bug, preset(bug), failing);
         assertThat(shortest.minimal().text()).isEqualTo(bug.shortest() + " steps, shortest possible");
         assertThat(bug.isShownBy(shortest.divergence())).isTrue();
         ShortestRunProof proof = new ShortestRunProof(shortest, bug.design());
@@ -96,7 +99,9 @@ class BugsExploredTest {
         Set<String> frozen = new HashSet<>(whole.frozen());
         frozen.add("fault page=p0");
         Preset preset = new Preset(whole.name(), "not the simplest frame", whole.bounds(), whole.paths(), frozen);
-        List<Op> failing = Exploration.run(ExplorationSettings.wholePreset(preset, bug.design(), /* symmetry= */ false), Options.defaults())
+        List<Op> failing = Exploration.run(
+                        ExplorationSettings.wholePreset(preset, bug.design(), /* symmetry= */ false),
+                        Options.defaults())
                 .failingSteps();
 
         assertThat(ExhaustiveTraceSimplifier.toCounterexample(bug.design(), Compare.STATE, null, preset, failing)

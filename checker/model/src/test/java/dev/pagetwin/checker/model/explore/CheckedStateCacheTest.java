@@ -57,9 +57,9 @@ class CheckedStateCacheTest {
     @Test
     void countsAreCheckedOnEveryTransitionIntoAState() throws IOException {
         Design design = Reference.MTE.with(Munmap.class, Miscounting::new);
-        List<Op> failing = Objects.requireNonNull(
-                Exploration.run(ExplorationSettings.wholePreset(PRESET, design, /* symmetry= */ true), Options.defaults())
-                        .failingSteps());
+        List<Op> failing = Objects.requireNonNull(Exploration.run(
+                        ExplorationSettings.wholePreset(PRESET, design, /* symmetry= */ true), Options.defaults())
+                .failingSteps());
         Divergence found = Objects.requireNonNull(
                 Run.of(PRESET.bounds(), design, Compare.STATE, failing).divergence());
         assertThat(failing).hasSize(2);
@@ -68,8 +68,8 @@ class CheckedStateCacheTest {
 
     @Test
     void resultDoesNotDependOnCacheSizeOrWorkerCount() throws IOException {
-        ExplorationSettings question =
-                ExplorationSettings.wholePreset(PRESET, Reference.MTE, /* symmetry= */ true).withDepthLimit(9);
+        ExplorationSettings question = ExplorationSettings.wholePreset(PRESET, Reference.MTE, /* symmetry= */ true)
+                .withDepthLimit(9);
         String withSmallCache = searchResult(question, 2, 1);
         assertThat(searchResult(question, 1 << 16, 1)).isEqualTo(withSmallCache);
         assertThat(searchResult(question, 1 << 16, 4)).isEqualTo(withSmallCache);

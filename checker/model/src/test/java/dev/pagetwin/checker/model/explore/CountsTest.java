@@ -55,7 +55,9 @@ class CountsTest {
         boolean handWritten = preset.features().isEmpty();
         boolean hasMunmap = preset.operations().contains("munmap");
         if ((handWritten || hasMunmap) && preset.bounds().cont() < 16) {
-            assertThat(explored.stuckStates()).as("stuck states").isEqualTo(FINAL_STATES.getOrDefault(preset.name(), 0L));
+            assertThat(explored.stuckStates())
+                    .as("stuck states")
+                    .isEqualTo(FINAL_STATES.getOrDefault(preset.name(), 0L));
         }
         assertThat(explored.operationsNeverTaken())
                 .as("left in but never taken")
@@ -78,7 +80,9 @@ class CountsTest {
         ExplorationResult explored =
                 explored(row.preset(), Designs.reference(), /* symmetry= */ true, Options.defaults());
         check(explored, row.states(), row.transitions(), row.depth());
-        assertThat(explored.statesWithFeaturesTogether()).as("states in which the features meet").isEqualTo(row.together());
+        assertThat(explored.statesWithFeaturesTogether())
+                .as("states in which the features meet")
+                .isEqualTo(row.together());
         if (row.isWiderTwin()) {
             assertThat(explored.statesMeetingWideningGoal())
                     .as("states with two pages in swap, or with three processes")
@@ -216,7 +220,9 @@ class CountsTest {
     void stopsAtTheDepthLimitAndReportsIt() throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named("tiny-unmap"));
         ExplorationResult cut = Exploration.run(
-                ExplorationSettings.wholePreset(preset, Designs.reference(), /* symmetry= */ true).withDepthLimit(5), Options.defaults());
+                ExplorationSettings.wholePreset(preset, Designs.reference(), /* symmetry= */ true)
+                        .withDepthLimit(5),
+                Options.defaults());
         assertThat(cut.depth()).isEqualTo(5);
         assertThat(cut.isExhausted()).isFalse();
         assertThat(cut.statesAtDepthLimit())
@@ -229,7 +235,9 @@ class CountsTest {
     void reachesEnabledOperationsAndPreconditions() throws IOException {
         ExplorationResult fork =
                 explored("swap+fork+zap", Designs.reference(), /* symmetry= */ true, Options.defaults());
-        assertThat(fork.countsByOperation()).containsKeys("fork", "fork.copy-pte").doesNotContainKey("swapoff");
+        assertThat(fork.countsByOperation())
+                .containsKeys("fork", "fork.copy-pte")
+                .doesNotContainKey("swapoff");
         assertThat(fork.countsByOperation().get("fork.copy-pte")).isPositive();
         assertThat(fork.coverageCounts().get("precondition NoLostTags")).isPositive();
         assertThat(fork.coverageCounts().get("precondition FlagAfterTags")).isPositive();

@@ -36,6 +36,7 @@ public final class EndlessRetry {
                     }
                 });
         return Exploration.run(
-                ExplorationSettings.wholePreset(LivenessTest.only(1, 1, "mmap fault"), design, /* symmetry= */ false), Options.defaults());
+                ExplorationSettings.wholePreset(LivenessTest.only(1, 1, "mmap fault"), design, /* symmetry= */ false),
+                Options.defaults());
     }
 }

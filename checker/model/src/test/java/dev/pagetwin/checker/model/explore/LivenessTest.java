@@ -68,10 +68,11 @@ class LivenessTest {
 
     /** Explores by refinement, and returns the failure after a trip through its file. */
     private static Divergence failure(Preset preset, Design design) throws IOException, CexException {
-        ExplorationResult result =
-                explore(ExplorationSettings.wholePreset(preset, design, /* symmetry= */ false).withCompare(Compare.REFINEMENT));
+        ExplorationResult result = explore(ExplorationSettings.wholePreset(preset, design, /* symmetry= */ false)
+                .withCompare(Compare.REFINEMENT));
         assertThat(result.compareForReplay()).isEqualTo(Compare.PROGRESS);
-        String text = Counterexamples.print(ExhaustiveTraceSimplifier.toCounterexample(design, result.compareForReplay(), null, preset, result.failingSteps()));
+        String text = Counterexamples.print(ExhaustiveTraceSimplifier.toCounterexample(
+                design, result.compareForReplay(), null, preset, result.failingSteps()));
         CexFile file = new CexFile("found", text, Counterexamples.parse("found", text));
         assertThat(new Replay(Run::of).findings(file, design, Designs.reference()))
                 .isEmpty();
@@ -88,7 +89,8 @@ class LivenessTest {
     @Test
     void disabledStepsAndFullMemoryAreNoDeadlock() throws IOException {
         for (Design design : Arrays.asList(Designs.reference(), null)) {
-            ExplorationResult result = explore(ExplorationSettings.wholePreset(only(2, 1, BEGUN), design, /* symmetry= */ true));
+            ExplorationResult result =
+                    explore(ExplorationSettings.wholePreset(only(2, 1, BEGUN), design, /* symmetry= */ true));
             assertThat(result.provesProgress()).isTrue();
             assertThat(result.statesThatTested(Liveness.CALLS_FINISH))
                     .isPositive()
@@ -99,8 +101,9 @@ class LivenessTest {
 
     @Test
     void aDepthLimitNeitherFailsNorProves() throws IOException {
-        ExplorationResult result = explore(ExplorationSettings.wholePreset(SWAP_OUT, Designs.reference(), /* symmetry= */ true)
-                .withDepthLimit(3));
+        ExplorationResult result =
+                explore(ExplorationSettings.wholePreset(SWAP_OUT, Designs.reference(), /* symmetry= */ true)
+                        .withDepthLimit(3));
         assertThat(result.failingSteps()).isNull();
         assertThat(result.provesProgress()).isFalse();
     }
@@ -198,7 +201,8 @@ class LivenessTest {
     @MethodSource("seeded")
     @Tag("slow")
     void theReferencePassesACheckOfEveryState(SeededBug bug) throws IOException {
-        ExplorationSettings question = ExplorationSettings.wholePreset(Presets.get(bug.preset()), Designs.reference(), /* symmetry= */ true);
+        ExplorationSettings question =
+                ExplorationSettings.wholePreset(Presets.get(bug.preset()), Designs.reference(), /* symmetry= */ true);
         ExplorationResult full = explore(question.withCompare(Compare.PROGRESS));
         assertThat(full.provesProgress()).isTrue();
         assertThat(full.statesWithProgressSearch())

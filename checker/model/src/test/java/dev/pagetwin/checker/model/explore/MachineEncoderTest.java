@@ -55,8 +55,8 @@ class MachineEncoderTest {
 
     @Test
     void refusesAMachineWithOtherBounds() {
-        assertThatThrownBy(
-                        () -> new MachineEncoder(BOUNDS, new AnnotatedBits()).encode(Machine.boot(BOUNDS.withOffsets(4))))
+        assertThatThrownBy(() ->
+                        new MachineEncoder(BOUNDS, new AnnotatedBits()).encode(Machine.boot(BOUNDS.withOffsets(4))))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 

@@ -53,9 +53,9 @@ class RejectionTest {
     }
 
     private static Divergence findDivergence(Design design) throws IOException {
-        List<Op> failing = Objects.requireNonNull(
-                Exploration.run(ExplorationSettings.wholePreset(PRESET, design, /* symmetry= */ true), Options.defaults())
-                        .failingSteps());
+        List<Op> failing = Objects.requireNonNull(Exploration.run(
+                        ExplorationSettings.wholePreset(PRESET, design, /* symmetry= */ true), Options.defaults())
+                .failingSteps());
         assertThat(failing).hasSize(1);
         return Objects.requireNonNull(
                 Run.of(PRESET.bounds(), design, Compare.STATE, failing).divergence());

@@ -19,7 +19,8 @@ class StoreCountsTest {
     void everyStoreAgreesInEveryState(String name) throws IOException {
         TableRow row = TableRow.of(name);
         for (Design design : List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED, StoreDesign.SPILLED)) {
-            ExplorationSettings question = ExplorationSettings.wholePreset(Objects.requireNonNull(Presets.named(name)), design, /* symmetry= */ true);
+            ExplorationSettings question = ExplorationSettings.wholePreset(
+                    Objects.requireNonNull(Presets.named(name)), design, /* symmetry= */ true);
             CountsTest.check(
                     Exploration.run(question, Options.defaults()), row.states(), row.transitions(), row.depth());
         }

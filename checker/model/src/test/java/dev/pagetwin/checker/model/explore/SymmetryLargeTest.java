@@ -23,8 +23,9 @@ class SymmetryLargeTest {
         "test-wide, 5"
     })
     void aStateForEachOrbitOfThePair(String name, int depth) {
-        symmetry.check(ExplorationSettings.wholePreset(SymmetryTest.preset(name), Designs.reference(), /* symmetry= */ false)
-                .withDepthLimit(depth));
+        symmetry.check(
+                ExplorationSettings.wholePreset(SymmetryTest.preset(name), Designs.reference(), /* symmetry= */ false)
+                        .withDepthLimit(depth));
     }
 
     @ParameterizedTest

@@ -103,7 +103,8 @@ class SymmetryTest {
         "test-wide, 4"
     })
     void aStateForEachOrbitOfTheSpecification(String name, int depth) {
-        check(ExplorationSettings.wholePreset(preset(name), null, /* symmetry= */ false).withDepthLimit(depth));
+        check(ExplorationSettings.wholePreset(preset(name), null, /* symmetry= */ false)
+                .withDepthLimit(depth));
     }
 
     void check(ExplorationSettings off) {

@@ -80,15 +80,16 @@ class CheckReportTest {
 
     @Test
     void isIncompleteIfABugHasNoCounterexample() {
-        ReplaySummary replayed = new ReplaySummary(0, 0, List.of(), Map.of("a-bug", false), /* ranOnChosenDesign= */ false, Map.of());
+        ReplaySummary replayed =
+                new ReplaySummary(0, 0, List.of(), Map.of("a-bug", false), /* ranOnChosenDesign= */ false, Map.of());
         assertThat(report(everything(), replayed).verdictSentence())
                 .isEqualTo("INCONCLUSIVE: bugs without a counterexample: a-bug");
     }
 
     @Test
     void failsIfACounterexampleDoesNotReproduce() {
-        ReplaySummary replayed =
-                new ReplaySummary(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), /* ranOnChosenDesign= */ false, Map.of());
+        ReplaySummary replayed = new ReplaySummary(
+                2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), /* ranOnChosenDesign= */ false, Map.of());
         CheckReport report = report(everything(), replayed);
         assertThat(report.verdictSentence()).isEqualTo("FAIL: 1 counterexample does not reproduce");
         assertThat(Json.of(CheckJson.of(report)).toString()).contains("a.cex: wrong");

@@ -25,7 +25,8 @@ class ExploreReportTest {
     private static final Preset UNMAP = Objects.requireNonNull(Presets.named("tiny-unmap"));
 
     private static ExploreReport report(Preset preset, boolean strict, int depth) throws IOException {
-        ExplorationSettings question = ExplorationSettings.wholePreset(preset, null, /* symmetry= */ true).withDepthLimit(depth);
+        ExplorationSettings question = ExplorationSettings.wholePreset(preset, null, /* symmetry= */ true)
+                .withDepthLimit(depth);
         ExplorationResult row = Exploration.run(question, Options.defaults());
         return new ExploreReport(
                 "the specification alone", List.of(), strict, List.of(row), null, null, List.of(), List.of());
@@ -51,7 +52,8 @@ class ExploreReportTest {
     @Test
     @Tag("slow")
     void aBugHuntRequiresNoCoverage() throws IOException {
-        assertThat(report(boastful(), /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT).verdict())
+        assertThat(report(boastful(), /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT)
+                        .verdict())
                 .isEqualTo(Verdict.PASS);
     }
 
@@ -89,11 +91,14 @@ class ExploreReportTest {
     @Test
     void aTwinWhosePagesInSwapNeverDifferIsInconclusive() throws IOException {
         Preset twin = Presets.get("wide-2slots-zap+adi");
-        assertThat(report(twin, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT).verdict()).isEqualTo(Verdict.PASS);
+        assertThat(report(twin, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT)
+                        .verdict())
+                .isEqualTo(Verdict.PASS);
         Set<String> frozen = new HashSet<>(twin.frozen());
         frozen.add("stg");
         Preset equalPages = new Preset(twin.name(), "equal pages", twin.bounds(), frozen);
-        assertThat(report(equalPages, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT).verdictSentence())
+        assertThat(report(equalPages, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT)
+                        .verdictSentence())
                 .isEqualTo("INCONCLUSIVE: wide-2slots-zap+adi, it never had two pages in swap at once");
     }
 
@@ -104,19 +109,25 @@ class ExploreReportTest {
     })
     void aTwinWithTheBoundsOfItsOriginalIsInconclusive(String twin, String original, String goal) throws IOException {
         Preset narrow = Presets.get(twin).withBounds(Presets.get(original).bounds());
-        assertThat(report(narrow, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT).verdictSentence())
+        assertThat(report(narrow, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT)
+                        .verdictSentence())
                 .isEqualTo("INCONCLUSIVE: " + twin + ", it never had " + goal);
     }
 
     @Test
     void featuresThatNeverMeetAreInconclusive() throws IOException {
         Preset whole = Presets.get("zap+swapoff");
-        assertThat(report(whole, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT).verdict()).isEqualTo(Verdict.PASS);
+        assertThat(report(whole, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT)
+                        .verdict())
+                .isEqualTo(Verdict.PASS);
         Set<String> frozen = new HashSet<>(whole.frozen());
         frozen.add("reclaim.add-to-swap");
         ExploreReport report = report(
-                new Preset(whole.name(), "nothing in swap", whole.bounds(), frozen), /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT);
-        assertThat(report.verdictSentence()).isEqualTo("INCONCLUSIVE: zap+swapoff, its features never acted on the same page");
+                new Preset(whole.name(), "nothing in swap", whole.bounds(), frozen),
+                /* strict= */ false,
+                ExplorationSettings.NO_DEPTH_LIMIT);
+        assertThat(report.verdictSentence())
+                .isEqualTo("INCONCLUSIVE: zap+swapoff, its features never acted on the same page");
         ExploreTable table = new ExploreTable(report.requiresEveryOperation());
         report.rows().forEach(table::add);
         assertThat(table.text(report.presetsNotSearched()))

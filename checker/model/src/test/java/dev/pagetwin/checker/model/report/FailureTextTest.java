@@ -92,7 +92,12 @@ class FailureTextTest {
         raced.add(2, raced.remove(4));
 
         assertThat(StepGroups.groupByCall(natural.bounds(), raced).overlaps()).isPositive();
-        assertThat(ExhaustiveTraceSimplifier.simplifyKeepingLength(Presets.get(bug.preset()), bug.design(), natural.compare(), raced, bug.propertiesToBreak())
+        assertThat(ExhaustiveTraceSimplifier.simplifyKeepingLength(
+                                Presets.get(bug.preset()),
+                                bug.design(),
+                                natural.compare(),
+                                raced,
+                                bug.propertiesToBreak())
                         .ops())
                 .isEqualTo(natural.ops());
     }

@@ -67,7 +67,8 @@ class FastPathsTest {
             return checks.isRejected(op, op.guard(before)) && isInState.test(specified);
         }
         if (!(op instanceof Raced raced)) {
-            return checks.runAndCheckEvents(Binding.forOperation(op), op, before, specified.result()) != QuickChecks.WRONG
+            return checks.runAndCheckEvents(Binding.forOperation(op), op, before, specified.result())
+                            != QuickChecks.WRONG
                     && isInState.test(specified);
         }
         QuickChecks.RacedStepResult race = checks.runWithRace(raced, before);

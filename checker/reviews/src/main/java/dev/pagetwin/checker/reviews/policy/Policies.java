@@ -29,7 +29,9 @@ final class Policies {
             () -> new InCma("cma-separate", "CMA, and no tagged page in any CMA") {
                 @Override
                 public Choice chooseFrame(boolean tagged) {
-                    return tagged ? memory().firstFree(ANY_FRAME, memory().ordinary()) : super.chooseFrame(/* tagged= */ false);
+                    return tagged
+                            ? memory().firstFree(ANY_FRAME, memory().ordinary())
+                            : super.chooseFrame(/* tagged= */ false);
                 }
 
                 @Override
@@ -91,7 +93,8 @@ final class Policies {
                 choice = memory.firstFree(frame -> filter.fits(frame) && isEntirelyFree(memory.blockOf(frame)), lists);
             }
             if (choice.isRefused()) {
-                choice = memory.firstFree(frame -> filter.fits(frame) && memory.canBeTaggedWithoutMigration(frame), lists);
+                choice = memory.firstFree(
+                        frame -> filter.fits(frame) && memory.canBeTaggedWithoutMigration(frame), lists);
             }
             return choice.isRefused() ? memory.firstFree(filter, lists) : choice;
         }
@@ -141,7 +144,9 @@ final class Policies {
         @Override
         public Choice chooseFrame(boolean tagged) {
             Choice outsideStorage = memory().firstFree(ANY_FRAME, memory().ordinaryAndCma());
-            return outsideStorage.isRefused() && !tagged ? memory().firstFree(ANY_FRAME, memory().storage()) : outsideStorage;
+            return outsideStorage.isRefused() && !tagged
+                    ? memory().firstFree(ANY_FRAME, memory().storage())
+                    : outsideStorage;
         }
     }
 

@@ -149,7 +149,9 @@ abstract class Policy {
             return ready.isRefused() ? chooseFrame(/* tagged= */ true) : ready;
         }
         Choice outsideStorage = memory.firstFree(frame -> !memory.isStorage(frame), memory.ordinaryAndCma());
-        return outsideStorage.isRefused() ? memory.firstFree(ANY_FRAME, memory.storage(), memory.cma()) : outsideStorage;
+        return outsideStorage.isRefused()
+                ? memory.firstFree(ANY_FRAME, memory.storage(), memory.cma())
+                : outsideStorage;
     }
 
     /** The free lists from which a tagged page may be allocated, in the order in which they are tried. */

@@ -19,7 +19,11 @@ public record PolicyComparison(WorkloadSize size, long seed, List<PolicyMeasurem
      * far.
      */
     public static PolicyComparison runAll(
-            WorkloadSize size, long seed, Progress progress, Stop stop, BiConsumer<Workload, PolicyComparison> listener) {
+            WorkloadSize size,
+            long seed,
+            Progress progress,
+            Stop stop,
+            BiConsumer<Workload, PolicyComparison> listener) {
         List<PolicyMeasurement> rows = new ArrayList<>();
         int totalRuns = runs();
         for (Workload workload : Workload.values()) {

@@ -164,7 +164,8 @@ final class PolicyMemory {
     }
 
     /** For a data frame, the block that holds its tags. For a frame of tag storage, the block of which it is a part. */
-    @PfnNo int blockOf(@PfnNo int frame) {
+    @PfnNo
+    int blockOf(@PfnNo int frame) {
         if (isStorage(frame)) {
             return kernel.storage.blockAround(frame);
         }

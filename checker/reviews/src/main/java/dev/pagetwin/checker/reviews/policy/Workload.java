@@ -36,7 +36,12 @@ public enum Workload {
         }
     },
     /** All pages are tagged, and the working sets fill all taggable memory. */
-    EVERYTHING("everything tagged", /* fill= */ 1.00, /* discardPercent= */ 20, /* pinPercent= */ 4, /* exitPercent= */ 0) {
+    EVERYTHING(
+            "everything tagged",
+            /* fill= */ 1.00,
+            /* discardPercent= */ 20,
+            /* pinPercent= */ 4,
+            /* exitPercent= */ 0) {
         @Override
         double taggedFraction(int program, double time) {
             return 1;

@@ -104,7 +104,8 @@ final class WorkloadPageActions {
             twin.stepMustSucceed(new Cow.Reuse(mm, va));
         }
         // STG is the instruction that stores a tag.
-        twin.stepMustSucceed(tagged ? new Stg(mm, va, /* granule= */ 0, /* tag= */ 1) : new Store(mm, va, /* data= */ 1));
+        twin.stepMustSucceed(
+                tagged ? new Stg(mm, va, /* granule= */ 0, /* tag= */ 1) : new Store(mm, va, /* data= */ 1));
         return WriteResult.WRITTEN;
     }
 

@@ -44,7 +44,13 @@ final class PoliciesJson {
 
     private record SizeJson(int pages, int tagPages, int ratio, int block, int programs, int ticks) {
         static SizeJson of(WorkloadSize size) {
-            return new SizeJson(size.dataPages(), size.tagPages(), size.ratio(), size.pagesPerBlock(), WorkloadSize.PROGRAMS, size.ticks());
+            return new SizeJson(
+                    size.dataPages(),
+                    size.tagPages(),
+                    size.ratio(),
+                    size.pagesPerBlock(),
+                    WorkloadSize.PROGRAMS,
+                    size.ticks());
         }
     }
 

@@ -10,9 +10,9 @@ import dev.pagetwin.checker.model.report.CexJson;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
-import dev.pagetwin.checker.reviews.ReviewAnswerer.Answer;
 import dev.pagetwin.checker.reviews.Concern;
 import dev.pagetwin.checker.reviews.Review;
+import dev.pagetwin.checker.reviews.ReviewAnswerer.Answer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -39,7 +39,8 @@ public record ReviewReport(
      * if a search met a limit.
      */
     public Verdict verdict() {
-        List<Answer> answers = Stream.concat(series.stream(), alternatives.stream().flatMap(List::stream))
+        List<Answer> answers = Stream.concat(
+                        series.stream(), alternatives.stream().flatMap(List::stream))
                 .toList();
         boolean foundBug = answers.stream().anyMatch(answer -> answer.counterexample() != null);
         return verdict(interrupted, new Reviewed(foundBug, answers.stream().allMatch(Answer::isComplete)));

@@ -54,7 +54,8 @@ final class TagStorageJson {
             for (Formula formula : BlockReservation.FORMULAS) {
                 formulas.put(
                         formula.name(),
-                        ReservedJson.of(question.reserved(formula), question.pagesPerBlock(), question.pagesPastEnd(formula)));
+                        ReservedJson.of(
+                                question.reserved(formula), question.pagesPerBlock(), question.pagesPastEnd(formula)));
             }
             return new QuestionJson(
                     question.question(),
@@ -81,7 +82,8 @@ final class TagStorageJson {
                         BlockReservation.FORMULAS.get(i).name(),
                         ReservedJson.of(row.reserved().get(i), /* scale= */ 1, /* beyond= */ null));
             }
-            return new RowJson(row.regionStart(), row.pagesPerBlock(), row.order(), row.positions(), row.neededBlocks(), formulas);
+            return new RowJson(
+                    row.regionStart(), row.pagesPerBlock(), row.order(), row.positions(), row.neededBlocks(), formulas);
         }
     }
 

@@ -74,7 +74,8 @@ class PolicyComparisonTest {
     @Test
     void onlyPutBackScansMoreThanOneFrame() {
         for (PolicyMeasurement row : RAN.rows()) {
-            assertThat(row.maxFramesScanned()).isLessThanOrEqualTo(row.policy().equals("cma-put-back") ? SMALL.totalPages() : 1);
+            assertThat(row.maxFramesScanned())
+                    .isLessThanOrEqualTo(row.policy().equals("cma-put-back") ? SMALL.totalPages() : 1);
         }
         assertThat(row(Workload.EVERYTHING, "cma-put-back").maxFramesScanned()).isGreaterThan(1);
     }
@@ -86,8 +87,8 @@ class PolicyComparisonTest {
     }
 
     private static String text(WorkloadSize size, long seed) {
-        PoliciesReport report = new PoliciesReport(
-                PolicyComparison.runAll(size, seed, (activity, done, total) -> {}, Stop.NEVER, (workload, soFar) -> {}));
+        PoliciesReport report = new PoliciesReport(PolicyComparison.runAll(
+                size, seed, (activity, done, total) -> {}, Stop.NEVER, (workload, soFar) -> {}));
         List<String> lines = new ArrayList<>(report.lines(Workload.SERVICES, Colours.PLAIN));
         lines.add(Json.of(report.json())
                 .toString()

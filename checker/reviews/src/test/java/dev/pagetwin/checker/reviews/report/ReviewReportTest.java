@@ -9,9 +9,9 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explore.EndlessRetry;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.reviews.ReviewAnswerer;
 import dev.pagetwin.checker.reviews.Concern;
 import dev.pagetwin.checker.reviews.Review;
+import dev.pagetwin.checker.reviews.ReviewAnswerer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,8 +25,8 @@ class ReviewReportTest {
                 .filter(concern -> concern.bug() != null && concern.bug().committedCounterexample() != null)
                 .toList();
         List<Concern> answered = new ArrayList<>();
-        ReviewAnswerer answers =
-                new ReviewAnswerer(question -> fail("nothing may be searched"), () -> answered.size() >= committed.size());
+        ReviewAnswerer answers = new ReviewAnswerer(
+                question -> fail("nothing may be searched"), () -> answered.size() >= committed.size());
         List<ReviewAnswerer.Answer> series =
                 answers.answerAll(review, review.postedSeries(), (concern, answer) -> answered.add(concern));
         assertThat(answered).startsWith(committed.toArray(Concern[]::new)).hasSameSizeAs(review.concerns());

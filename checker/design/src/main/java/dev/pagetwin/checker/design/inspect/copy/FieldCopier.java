@@ -50,7 +50,11 @@ public final class FieldCopier {
      */
     @SuppressWarnings("nullness:method.invocation") // the fields are set first
     public FieldCopier(
-            DesignHooks design, List<Field> fields, TagAccess tagAllocator, List<Object> services, List<Class<?>> classes) {
+            DesignHooks design,
+            List<Field> fields,
+            TagAccess tagAllocator,
+            List<Object> services,
+            List<Class<?>> classes) {
         this.design = design;
         this.fields = fields;
         this.kryo = new ExactKryo(design, tagAllocator);

@@ -56,7 +56,8 @@ final class StatelessFunctionSerializer extends Serializer<Object> {
     /** Whether the class is a lambda from outside the JDK, or an ordinary class without any state. */
     private static boolean isLambdaOrFieldless(Class<?> type) {
         return !ReflectedClasses.isJdk(type)
-                && (type.isHidden() || (ReflectedClasses.fields(type).isEmpty() && ReflectedClasses.hasOnlyReadableFields(type)));
+                && (type.isHidden()
+                        || (ReflectedClasses.fields(type).isEmpty() && ReflectedClasses.hasOnlyReadableFields(type)));
     }
 
     /** @throws KryoException if the function has state */
@@ -97,7 +98,8 @@ final class StatelessFunctionSerializer extends Serializer<Object> {
         if (Loggers.isLogger(type)) {
             parts.add(Loggers.name(object));
         } else if (isLambdaOrFieldless(type)) {
-            ReflectedClasses.fields(type).forEach(field -> parts.add(contentName(ReflectedClasses.read(field, object))));
+            ReflectedClasses.fields(type)
+                    .forEach(field -> parts.add(contentName(ReflectedClasses.read(field, object))));
         } else if (covers(type) && object instanceof Serializable) {
             byte[] structure = JdkInternals.serialize(object, part -> {
                 if (!onlyLinksOtherParts(part)) {

@@ -63,10 +63,12 @@ public final class DirectReferences {
         } else if (object instanceof Optional<?> optional) {
             visitor.accept("value", optional.orElse(null));
         } else {
-            ReflectedClasses.fields(object.getClass()).forEach(field -> visitor.accept(field.getName(), ReflectedClasses.read(field, object)));
+            ReflectedClasses.fields(object.getClass())
+                    .forEach(field -> visitor.accept(field.getName(), ReflectedClasses.read(field, object)));
         }
         // A user's own map or collection may have fields besides its contents.
-        userFieldsOfContainer(object).forEach(field -> visitor.accept(field.getName(), ReflectedClasses.read(field, object)));
+        userFieldsOfContainer(object)
+                .forEach(field -> visitor.accept(field.getName(), ReflectedClasses.read(field, object)));
         // A comparator is an object too, and may have state.
         if (object instanceof SortedMap<?, ?> map) {
             visitor.accept("comparator", map.comparator());

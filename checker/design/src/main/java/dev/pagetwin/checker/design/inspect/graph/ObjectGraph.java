@@ -53,7 +53,10 @@ public final class ObjectGraph {
 
     /** Visits every reference below a field of the design. */
     public static void walk(Object design, Field field, BiConsumer<Place, Object> visitor) {
-        walkFrom(ReflectedClasses.read(field, design), design, (path, object) -> visitor.accept(new Place(field, path), object));
+        walkFrom(
+                ReflectedClasses.read(field, design),
+                design,
+                (path, object) -> visitor.accept(new Place(field, path), object));
     }
 
     /**

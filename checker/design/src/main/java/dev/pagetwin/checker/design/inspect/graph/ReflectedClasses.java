@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.design.inspect.graph;
 
-import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.guard.CodeOrigin;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;

@@ -178,7 +178,9 @@ final class CheckCommand extends TargetCommand {
 
     /** The counterexamples that the search replays. */
     private List<Path> regressions() {
-        return counterexamples == null ? LinuxCounterexamples.withThoseOfModel() : CexFiles.listFilesBelow(counterexamples);
+        return counterexamples == null
+                ? LinuxCounterexamples.withThoseOfModel()
+                : CexFiles.listFilesBelow(counterexamples);
     }
 
     /**

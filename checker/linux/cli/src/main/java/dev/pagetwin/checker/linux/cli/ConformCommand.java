@@ -93,7 +93,10 @@ final class ConformCommand extends Command {
         Path file = recording;
         if (file != null && result.verdict() == Verdict.PASS) {
             Output.write(
-                    file, report.results().arrowsSeenOnLinux(prepared.image().release()).text());
+                    file,
+                    report.results()
+                            .arrowsSeenOnLinux(prepared.image().release())
+                            .text());
         }
         if (verbose) {
             print(report.stateLines());
@@ -115,7 +118,8 @@ final class ConformCommand extends Command {
         }
         workloads.addAll(LitmusWorkloads.committed(this::isChosen));
         for (String name : names) {
-            boolean isWorkload = workloads.stream().anyMatch(workload -> workload.name().equals(name));
+            boolean isWorkload =
+                    workloads.stream().anyMatch(workload -> workload.name().equals(name));
             if (!isWorkload && !name.equals(RECORDED)) {
                 throw new BadInput("conform: found '" + name
                         + "', expected a workload such as zram, or a litmus test such as adi/fork");

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.cli;
 import dev.pagetwin.checker.cli.Catalog;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
-import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.guest.setup.KernelCache;

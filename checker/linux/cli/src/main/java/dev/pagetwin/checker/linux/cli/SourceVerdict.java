@@ -5,8 +5,8 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.csource.InheritedFailures;
 import dev.pagetwin.checker.csource.SourceDesign;
-import dev.pagetwin.checker.model.check.FailureWriter;
 import dev.pagetwin.checker.model.check.FailureResults;
+import dev.pagetwin.checker.model.check.FailureWriter;
 import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.check.RandomCheck;
 import dev.pagetwin.checker.model.random.RandomSearch;
@@ -38,7 +38,11 @@ final class SourceVerdict {
     private List<String> reviewNotes = List.of();
 
     SourceVerdict(SourceDesign design, Compare compare, RunContext context) {
-        this(design, compare, context, design.inheritedFailures() == null ? PatchedSourceReport.UNPATCHED : "only with the patch: ");
+        this(
+                design,
+                compare,
+                context,
+                design.inheritedFailures() == null ? PatchedSourceReport.UNPATCHED : "only with the patch: ");
     }
 
     /** @param signaturePrefix see {@link PatchedSourceReport} */
@@ -70,7 +74,8 @@ final class SourceVerdict {
     /** Whether the base has this failure too, or the {@code --baseline} file accepts it. The answer is recorded. */
     private boolean isInheritedOrAccepted(SourceDesign tested, RandomSearch.FailingRun found) {
         InheritedFailures inherited = tested.inheritedFailures();
-        if (inherited != null && inherited.recordIfInherited(found.preset().bounds(), compare, found.ops(), found.divergence())) {
+        if (inherited != null
+                && inherited.recordIfInherited(found.preset().bounds(), compare, found.ops(), found.divergence())) {
             return true;
         }
         String signature = report.prefixed(FailureResults.signature(found.divergence()));
@@ -120,10 +125,12 @@ final class SourceVerdict {
         FailureWriter writeUnlessInherited = (counterexample, failingDesign, notes) -> {
             Run replay = Run.of(counterexample.bounds(), failingDesign, counterexample.compare(), counterexample.ops());
             if (failingDesign.failsWithoutPatch(counterexample.bounds(), counterexample.compare(), replay)) {
-                inconclusive.add(stoppedByInheritedFailure(counterexample.divergence().brief()));
+                inconclusive.add(
+                        stoppedByInheritedFailure(counterexample.divergence().brief()));
                 return inconclusive.get(0);
             }
-            return report.withPrefixedSignature(FailureResults.fileWriter(context).write(counterexample, failingDesign, notes));
+            return report.withPrefixedSignature(
+                    FailureResults.fileWriter(context).write(counterexample, failingDesign, notes));
         };
         RunResult result = search.apply(writeUnlessInherited);
         return inconclusive.isEmpty() ? result : new RunResult(inconclusive, List.of());

@@ -149,7 +149,8 @@ public final class FakeLinux implements AutoCloseable {
                 "linux"));
         line.addAll(line(directory, command, arguments));
         line.add("--progress=none");
-        Subprocess.Result result = new Subprocess(line).withEnvironment("PATH", path()).run(root, Duration.ofMinutes(10));
+        Subprocess.Result result =
+                new Subprocess(line).withEnvironment("PATH", path()).run(root, Duration.ofMinutes(10));
         return new CliRun(result.code(), result.out(), result.err());
     }
 

@@ -38,7 +38,8 @@ class KernelCommandTest {
             assertThat(left).extracting(Directories::name).isSubsetOf("lock", "guest");
         }
         // The plugin is compiled first, for the trial of QEMU.
-        assertThat(Directories.filesBelow(directory.resolve("guest"))).allMatch(file -> Checksums.intact(file.getParent()));
+        assertThat(Directories.filesBelow(directory.resolve("guest")))
+                .allMatch(file -> Checksums.intact(file.getParent()));
     }
 
     @Test

@@ -91,7 +91,8 @@ class KernelFilesTest {
         assertThat(presets).isNotEmpty();
         for (Preset preset : presets) {
             RandomSearch search = new RandomSearch(preset, design, Compare.STATE);
-            RandomSearch.FailingRun found = search.run(0, Limit.ofSteps(100_000 / presets.size()), Progress.NONE, wanted);
+            RandomSearch.FailingRun found =
+                    search.run(0, Limit.ofSteps(100_000 / presets.size()), Progress.NONE, wanted);
             if (found != null) {
                 return new RandomFailureShrinker(0, Stop.NEVER)
                         .shrink(design, Compare.STATE, found)

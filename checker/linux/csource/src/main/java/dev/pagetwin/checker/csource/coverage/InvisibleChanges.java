@@ -36,7 +36,9 @@ final class InvisibleChanges {
             }
         }
         names.addAll(without(narrowingCastsOf(after), narrowingCastsOf(before)));
-        return names.stream().distinct().map(name -> name + " (" + change.patchedCopy().getFileName() + ")");
+        return names.stream()
+                .distinct()
+                .map(name -> name + " (" + change.patchedCopy().getFileName() + ")");
     }
 
     /** Subtracts one list from another. Each element of {@code removed} cancels one equal element. */

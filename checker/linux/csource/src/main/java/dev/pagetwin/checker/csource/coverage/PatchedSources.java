@@ -117,6 +117,7 @@ public final class PatchedSources {
         Path directory = path.resolveSibling(".");
         return path.toString().endsWith(".c")
                 && files.stream()
-                        .anyMatch(file -> patchedCopyOrOriginal(file).resolveSibling(".").equals(directory));
+                        .anyMatch(file ->
+                                patchedCopyOrOriginal(file).resolveSibling(".").equals(directory));
     }
 }

@@ -44,8 +44,9 @@ final class ProbeTable {
      * @param changedNames the macros, constants and variables that the patch changes
      */
     void addFile(Path file, Set<String> changedNames) throws IOException {
-        List<PatchedSources.Change> changesOfFile =
-                changes.stream().filter(change -> change.patchedCopy().equals(file)).toList();
+        List<PatchedSources.Change> changesOfFile = changes.stream()
+                .filter(change -> change.patchedCopy().equals(file))
+                .toList();
         List<Integer> firstLinesOfChangedFunctions = new ArrayList<>();
         List<List<String>> unmatchedOldBlocks = new ArrayList<>();
         for (PatchedSources.Change change : changesOfFile) {
@@ -61,7 +62,14 @@ final class ProbeTable {
             List<BasicBlock> blocks = BasicBlock.of(function);
             if (isReported || mentionsAny(function, changedNames)) {
                 ProbedFunction probed = new ProbedFunction(
-                        nextProbe, file, function, isChanged, isReported, blocks, new BitSet(), countParameterOf(function));
+                        nextProbe,
+                        file,
+                        function,
+                        isChanged,
+                        isReported,
+                        blocks,
+                        new BitSet(),
+                        countParameterOf(function));
                 probedFunctions.add(probed);
                 nextProbe += probed.probeCount();
             }

@@ -59,7 +59,10 @@ public final class UntestedCodeReport {
         addListing(notes, "ran as another CPU's lockless reader: ", locklessReaders.map(ProbedFunction::label));
         notes.addAll(featureNotes);
         addListing(notes, "never called: ", uncalledFunctions().map(ProbedFunction::label));
-        addListing(notes, COUNT_NEVER_ABOVE_ONE, functionsNeverCalledWithCountAboveOne().map(ProbedFunction::label));
+        addListing(
+                notes,
+                COUNT_NEVER_ABOVE_ONE,
+                functionsNeverCalledWithCountAboveOne().map(ProbedFunction::label));
         addListing(notes, "lines that never ran: ", linesNotRun(/* onlyChanged= */ false));
         notes.addAll(buildNotes);
         notes.add("long and pointers have 32 bits here, so a truncation of the kernel's 64 is not seen");
@@ -93,7 +96,8 @@ public final class UntestedCodeReport {
     /** Why the patch is not fully tested; empty if every block that it changes ran. */
     public List<String> untested() {
         Stream<ProbedFunction> neverCalled = uncalledFunctions().filter(ProbedFunction::isChanged);
-        Stream<ProbedFunction> countNeverAboveOne = functionsNeverCalledWithCountAboveOne().filter(ProbedFunction::changesUseOfCount);
+        Stream<ProbedFunction> countNeverAboveOne =
+                functionsNeverCalledWithCountAboveOne().filter(ProbedFunction::changesUseOfCount);
         Stream<String> notCompiled =
                 changes.stream().filter(change -> !isCompiled(change)).map(PatchedSources.Change::name);
         Stream<String> invisible = changes.stream().filter(this::isCompiled).flatMap(InvisibleChanges::describe);
@@ -101,7 +105,10 @@ public final class UntestedCodeReport {
         List<String> reasons = new ArrayList<>();
         addListing(reasons, "changed by the patch but never called: ", neverCalled.map(ProbedFunction::label));
         addListing(reasons, "changed by the patch but never ran: ", linesNotRun(/* onlyChanged= */ true));
-        addListing(reasons, "changed by the patch but " + COUNT_NEVER_ABOVE_ONE, countNeverAboveOne.map(ProbedFunction::label));
+        addListing(
+                reasons,
+                "changed by the patch but " + COUNT_NEVER_ABOVE_ONE,
+                countNeverAboveOne.map(ProbedFunction::label));
         addListing(reasons, "changed by the patch but not compiled: ", notCompiled);
         addListing(reasons, "changed by the patch but never used: ", unusedChangedDefinitions());
         addListing(reasons, "changed by the patch, but the model cannot see the effect: ", invisible);
@@ -180,7 +187,9 @@ public final class UntestedCodeReport {
                 }
             }
             if (wasCalled(probed)) {
-                probed.function().body().stream().filter(Unit::isStructural).forEach(unit -> tokens.addAll(unit.words()));
+                probed.function().body().stream()
+                        .filter(Unit::isStructural)
+                        .forEach(unit -> tokens.addAll(unit.words()));
             }
         }
         return tokens;

@@ -73,7 +73,8 @@ public final class CFile {
             }
         }
         for (SourceFunction function : parsed.functions()) {
-            signatures.put(function.name(), String.join(" ", function.signature().words()));
+            signatures.put(
+                    function.name(), String.join(" ", function.signature().words()));
         }
         return signatures;
     }
@@ -176,7 +177,8 @@ public final class CFile {
     }
 
     private List<String> identifiersIn(ScannedDefinition definition) {
-        String code = ScannedDefinition.withoutComments(lines.subList(definition.firstLine(), definition.lastLine() + 1));
+        String code =
+                ScannedDefinition.withoutComments(lines.subList(definition.firstLine(), definition.lastLine() + 1));
         return WORD.matcher(code).results().map(MatchResult::group).toList();
     }
 }

@@ -54,6 +54,7 @@ public final class WasmInstance {
 
     /** The address of the probes' variables in a module without line probes. */
     private static final int NO_PROBES = 0;
+
     private final WasmModule code;
     private final Instance instance;
     /** The C stack pointer; null if the module does not export one. */
@@ -89,7 +90,8 @@ public final class WasmInstance {
                 .withMemoryFactory(memory)
                 .withMachineFactory(code.machine())
                 .build();
-        this.stackPointer = code.hasExport("__stack_pointer") ? instance.exports().global("__stack_pointer") : null;
+        this.stackPointer =
+                code.hasExport("__stack_pointer") ? instance.exports().global("__stack_pointer") : null;
         this.stepsAddress = code.lineProbes() == null ? NO_PROBES : addressOf("pt_steps");
         this.lineAddress = code.lineProbes() == null ? NO_PROBES : addressOf("pt_line");
     }

@@ -2,11 +2,11 @@ package dev.pagetwin.checker.litmus.check;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.CaseRuns;
 import dev.pagetwin.checker.litmus.Column;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.OutcomeTable;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.run.CaseResult;
 import dev.pagetwin.checker.litmus.run.ModelLimit;
@@ -42,6 +42,7 @@ public final class DesignColumn implements Column {
     private final Map<Object, CaseRuns> tableRunsByCase = new HashMap<>();
     /** Tells whether the user has interrupted the command. */
     private final Stop stop;
+
     private long runsInTable;
     private long runsLeftOutByAssume;
 
@@ -118,8 +119,7 @@ public final class DesignColumn implements Column {
         }
         boolean isKnownRelease = releases().contains(release);
         results.resultOf(testCase).outcomes().forEach((outcome, runs) -> {
-            boolean occursOnRelease =
-                    runs.release().isEmpty() || runs.release().equals(release);
+            boolean occursOnRelease = runs.release().isEmpty() || runs.release().equals(release);
             if (!isKnownRelease || occursOnRelease) {
                 allowed.add(testCase.anyChoice().renumberedAsInFile(outcome));
             }
@@ -166,7 +166,8 @@ public final class DesignColumn implements Column {
             return "";
         }
         return results.resultOf(testCase).outcomes().entrySet().stream()
-                .filter(entry -> testCase.anyChoice().renumberedAsInFile(entry.getKey()).equals(outcome))
+                .filter(entry ->
+                        testCase.anyChoice().renumberedAsInFile(entry.getKey()).equals(outcome))
                 .map(Map.Entry::getValue)
                 .min(Comparator.comparingInt(runs -> runs.witness().ops().size()))
                 .map(DesignColumn::describeSteps)
@@ -202,7 +203,8 @@ public final class DesignColumn implements Column {
 
     /** Whether the test's assumptions have removed all runs of a case. */
     private boolean isLeftOutByAssume(Litmus.Case testCase) {
-        return !runsOf(testCase).hasRun() && !results.resultOf(testCase).outcomes().isEmpty();
+        return !runsOf(testCase).hasRun()
+                && !results.resultOf(testCase).outcomes().isEmpty();
     }
 
     /** The first and shortest failure for each distinct reason. */
@@ -223,7 +225,9 @@ public final class DesignColumn implements Column {
 
     /** The number of cases in which some run has failed a check. */
     long failedCases() {
-        return tableRunsByCase.values().stream().filter(runs -> runs.failedRuns() > 0).count();
+        return tableRunsByCase.values().stream()
+                .filter(runs -> runs.failedRuns() > 0)
+                .count();
     }
 
     long runsInTable() {

@@ -45,7 +45,8 @@ public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.Failed
         Preset preset = new Preset(test.fileName(), test.name(), run.bounds(), Preset.MORE, Set.of());
 
         return new RandomFailureShrinker(0, stop)
-                .shrinkWithSameOperationKinds(design, compare, new RandomSearch.FailingRun(preset, run.ops(), run.divergence()))
+                .shrinkWithSameOperationKinds(
+                        design, compare, new RandomSearch.FailingRun(preset, run.ops(), run.divergence()))
                 .withSource("a litmus test");
     }
 }

@@ -62,7 +62,8 @@ record DesignNotes(DesignColumn column) {
         List<String> warnings = new ArrayList<>();
         column.results().factsHiddenByLimits(test.cases()).forEach((limit, facts) -> {
             List<Litmus.Case> cases = test.cases().stream()
-                    .filter(testCase -> column.results().resultOf(testCase).limits().containsKey(limit))
+                    .filter(testCase ->
+                            column.results().resultOf(testCase).limits().containsKey(limit))
                     .toList();
             String forCases = cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
             warnings.add("a limit of the model" + forCases + ": " + limit.difference() + " Unknown from there on: "
@@ -76,8 +77,10 @@ record DesignNotes(DesignColumn column) {
      * that a setting had no effect.
      */
     private Set<String> notesCommonTo(List<Litmus.Case> family) {
-        Set<String> common = new LinkedHashSet<>(column.results().resultOf(family.get(0)).notes());
-        family.forEach(testCase -> common.retainAll(column.results().resultOf(testCase).notes()));
+        Set<String> common =
+                new LinkedHashSet<>(column.results().resultOf(family.get(0)).notes());
+        family.forEach(
+                testCase -> common.retainAll(column.results().resultOf(testCase).notes()));
         return common;
     }
 }

@@ -89,6 +89,8 @@ record DesignResults(CaseRunner runner, RunnableCases runnable, Map<Object, Case
 
     /** The number of runs in which an allocation was made to fail. A test asks for that with {@code fail-nth}. */
     long injectedRuns() {
-        return resultsByCase.values().stream().mapToLong(CaseResult::injectedRuns).sum();
+        return resultsByCase.values().stream()
+                .mapToLong(CaseResult::injectedRuns)
+                .sum();
     }
 }

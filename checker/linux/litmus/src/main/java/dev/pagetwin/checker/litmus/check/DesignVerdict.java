@@ -39,10 +39,11 @@ public record DesignVerdict(DesignColumn column) {
         List<UnmetClaim> claims = ClaimCheck.unmetIn(column.table(), /* namesCases= */ true);
         if (cases.stream().anyMatch(hasGap)) {
             // Check the claims a second time, on only the cases without a gap.
-            List<Claim> brokenOutsideGaps = ClaimCheck.unmetIn(column.table(hasGap.negate()), /* namesCases= */ false).stream()
-                    .filter(DesignVerdict::isBrokenRequirement)
-                    .map(UnmetClaim::claim)
-                    .toList();
+            List<Claim> brokenOutsideGaps =
+                    ClaimCheck.unmetIn(column.table(hasGap.negate()), /* namesCases= */ false).stream()
+                            .filter(DesignVerdict::isBrokenRequirement)
+                            .map(UnmetClaim::claim)
+                            .toList();
             claims.replaceAll(unmet -> {
                 boolean isBrokenOnlyInGaps = isBrokenRequirement(unmet) && !brokenOutsideGaps.contains(unmet.claim());
                 return isBrokenOnlyInGaps ? unmet.asBrokenOnlyInGap() : unmet;
@@ -61,17 +62,18 @@ public record DesignVerdict(DesignColumn column) {
         Litmus test = column.test();
         if (test.cases().isEmpty()) {
             // Every case was skipped.
-            return ModelVerdicts.judge(new Inapplicable(test.name(), String.join("; ", column.results().runnable().skipped())));
+            return ModelVerdicts.judge(new Inapplicable(
+                    test.name(), String.join("; ", column.results().runnable().skipped())));
         }
-        long failedCases =
-                column.failedCases();
+        long failedCases = column.failedCases();
         if (failedCases > 0) {
             return ModelVerdicts.judge(new Diverged(
                     test.name(),
                     "the design fails in " + failedCases + " of "
                             + Phrases.count(test.cases().size(), "case")));
         }
-        return LitmusVerdicts.judge(new Outcomes(column.table(), unmetClaims, column.runsInTable(), column.isInterrupted(), modelLimits()));
+        return LitmusVerdicts.judge(
+                new Outcomes(column.table(), unmetClaims, column.runsInTable(), column.isInterrupted(), modelLimits()));
     }
 
     /** Collects for the verdict what the model has left open: runs that were not made, and facts that it lacks. */
@@ -85,7 +87,8 @@ public record DesignVerdict(DesignColumn column) {
         // The facts that the model does not have at all, as opposed to those that a known difference from Linux hides.
         List<String> factsMissingFromModel = unknownFacts().stream()
                 .filter(name -> column.neverKnows(column.test(), name))
-                .filter(name -> column.modelLimitsHiding(name, column.test().cases()).isEmpty())
+                .filter(name ->
+                        column.modelLimitsHiding(name, column.test().cases()).isEmpty())
                 .toList();
         return new LitmusEvidence.ModelLimits(firstReasonForMissingRuns, factsMissingFromModel, caveats());
     }

@@ -3,9 +3,9 @@ package dev.pagetwin.checker.litmus.check;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.AnyCalls;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.run.CaseResult;
 import dev.pagetwin.checker.litmus.run.CaseRunner;
@@ -40,7 +40,8 @@ final class EndState {
         List<Call> observeCalls = observeAllMappedPages(program);
         CaseResult result = runner.run(test, first.withProgram(program.followedBy(observeCalls)));
         List<Map.Entry<RunOutcome, CaseResult.Runs>> outcomes = result.outcomes().entrySet().stream()
-                .filter(outcome -> !test.breaksAssumption(first, first.anyChoice().renumberedAsInFile(outcome.getKey())))
+                .filter(outcome ->
+                        !test.breaksAssumption(first, first.anyChoice().renumberedAsInFile(outcome.getKey())))
                 .toList();
         if (outcomes.isEmpty()) {
             return List.of();

@@ -13,8 +13,8 @@ import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.DivergenceSanitiser;
 import dev.pagetwin.checker.model.check.DesignCoverage;
-import dev.pagetwin.checker.model.check.FailureWriter;
 import dev.pagetwin.checker.model.check.FailureResults;
+import dev.pagetwin.checker.model.check.FailureWriter;
 import dev.pagetwin.checker.model.check.FileResults;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.guard.Watchdog;
@@ -106,7 +106,9 @@ public final class LitmusDesigns {
         StringJoiner conclusion = new StringJoiner("; ").add(FileResults.describeCounts(countedVerdicts));
         caveats.forEach(conclusion::add);
         List<Design> subjects = designs.stream().map(DesignUnderTest::design).toList();
-        String tested = Phrases.first(MAX_DESIGNS_NAMED, subjects.stream().map(ScopeSummary::describeDesign).toList()) + " against the specification";
+        String tested = Phrases.first(
+                        MAX_DESIGNS_NAMED,
+                        subjects.stream().map(ScopeSummary::describeDesign).toList()) + " against the specification";
         return FileResults.summarise(results, tested, subjects, conclusion.toString());
     }
 
@@ -134,7 +136,11 @@ public final class LitmusDesigns {
     /** Runs a test on the only design. The test's own result comes first, and carries the table. */
     private List<TestResult> runOnSingleDesign(Litmus test) {
         DesignColumn column = runColumn(test, designs.get(0));
-        List<TestResult> results = judge(designs.get(0), column, /* hasGap= */ testCase -> false, new DesignNotes(column).withQuestionAndTable());
+        List<TestResult> results = judge(
+                designs.get(0),
+                column,
+                /* hasGap= */ testCase -> false,
+                new DesignNotes(column).withQuestionAndTable());
         if (!column.table().test().cases().isEmpty()) {
             results.set(0, results.get(0).withOutcomes(column.table().forReports()));
         }
@@ -202,7 +208,8 @@ public final class LitmusDesigns {
             DesignUnderTest subject, DesignColumn column, Predicate<Litmus.Case> hasGap, List<String> detail) {
         List<TestResult> results = new ArrayList<>();
         for (DesignFailure failure : column.failures()) {
-            results.add(results.size() < MAX_FAILURES_SHRUNK ? shrinkAndWrite(subject, failure) : reportUnshrunk(failure));
+            results.add(
+                    results.size() < MAX_FAILURES_SHRUNK ? shrinkAndWrite(subject, failure) : reportUnshrunk(failure));
         }
         DesignVerdict judgement = new DesignVerdict(column);
         List<TestResult> claims = judgement.unmetClaims(hasGap);

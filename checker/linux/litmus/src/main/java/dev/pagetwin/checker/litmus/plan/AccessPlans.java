@@ -2,15 +2,15 @@ package dev.pagetwin.checker.litmus.plan;
 
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
-import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.report;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -117,7 +117,8 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
 
     /** Loads from a page that needs no more faults, reports the data, and marks the PTE as accessed. */
     private Plan loadData(Va va) {
-        return sequence(REPORT_NO_SIGNAL, runAndReportValue(Remark.Kind.DATA, new Load(range.mm(), va)), setAccessFlag(va));
+        return sequence(
+                REPORT_NO_SIGNAL, runAndReportValue(Remark.Kind.DATA, new Load(range.mm(), va)), setAccessFlag(va));
     }
 
     /**
@@ -134,7 +135,8 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
     private static Plan runAndReportValue(Remark.Kind kind, Op op) {
         return withState(m -> {
             // Applying the operation only previews its result, since machines are immutable.
-            Plan reportValue = op.apply(m).result() instanceof Result.Value read ? report(kind, read.value()) : DO_NOTHING;
+            Plan reportValue =
+                    op.apply(m).result() instanceof Result.Value read ? report(kind, read.value()) : DO_NOTHING;
             return sequence(reportValue, runOp(op));
         });
     }
@@ -195,8 +197,8 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         // If the address has a VMA, the refusal means that the VMA is not writable. Linux would force the write, but
         // the model cannot, so the call is unsupported. Without a VMA, the call fails as it does in Linux.
         Predicate<Machine> hasVma = m -> m.mm(range.mm()).vmas().has(range.va());
-        Function<String, Plan> onSignal =
-                signalName -> when(hasVma, unsupported("ptrace.poke without write permission"), reportSignal(signalName));
+        Function<String, Plan> onSignal = signalName ->
+                when(hasVma, unsupported("ptrace.poke without write permission"), reportSignal(signalName));
         return writeFaults(range.va()).thenAccess(access, onSignal);
     }
 

@@ -1,24 +1,22 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
-import static dev.pagetwin.checker.litmus.plan.Plans.usually;
-import static dev.pagetwin.checker.litmus.plan.Plans.usuallyNot;
-import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.CANNOT_RUN;
-import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
-import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
-import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
+import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.prefer;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.usually;
 import static dev.pagetwin.checker.litmus.plan.Plans.usuallyIf;
+import static dev.pagetwin.checker.litmus.plan.Plans.usuallyNot;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
-import dev.pagetwin.spec.state.MmId;
-import java.util.function.Predicate;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.access.Age;
 import dev.pagetwin.spec.op.large.Batch;
@@ -27,11 +25,13 @@ import dev.pagetwin.spec.op.swap.LazyFree;
 import dev.pagetwin.spec.op.swap.Willneed;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
+import java.util.function.Predicate;
 
 /**
  * Builds the {@link Plan}s of the madvise(2) calls that page out, age, free, split or read in the pages of a range.
@@ -48,7 +48,8 @@ final class AdvicePlans {
     }
 
     private static Plan pageoutFolio(PageRange range, Pfn folio) {
-        Predicate<Machine> isExclusiveAndInRange = m -> !Rmap.of(m, folio).isShared(m) && range.mapsWholeFolio(m, folio);
+        Predicate<Machine> isExclusiveAndInRange =
+                m -> !Rmap.of(m, folio).isShared(m) && range.mapsWholeFolio(m, folio);
         return usuallyIf(isExclusiveAndInRange, ReclaimPlans.reclaim(folio));
     }
 
@@ -58,8 +59,11 @@ final class AdvicePlans {
      */
     static Plan pageoutHalves(PageRange range) {
         int half = range.len() / 2;
-        Plan upper = new PageRange(range.mm(), range.va().plus(half), range.len() - half).forEachMappedPart(AdvicePlans::pageout);
-        Plan lower = half == 0 ? DO_NOTHING : new PageRange(range.mm(), range.va(), half).forEachMappedPart(AdvicePlans::pageout);
+        Plan upper = new PageRange(range.mm(), range.va().plus(half), range.len() - half)
+                .forEachMappedPart(AdvicePlans::pageout);
+        Plan lower = half == 0
+                ? DO_NOTHING
+                : new PageRange(range.mm(), range.va(), half).forEachMappedPart(AdvicePlans::pageout);
         Plan halves = sequence(upper, lower);
         return withState(m -> {
             IdMap<Va, Vma> vmas = m.mm(range.mm()).vmas();
@@ -151,8 +155,8 @@ final class AdvicePlans {
                 return DO_NOTHING;
             }
             int pmdEnd = pmdStart.index() + m.mm(range.mm()).pagesAt(pmdStart).size();
-            boolean isInsideRange =
-                    pmdStart.index() >= range.va().index() && pmdEnd <= range.va().index() + range.len();
+            boolean isInsideRange = pmdStart.index() >= range.va().index()
+                    && pmdEnd <= range.va().index() + range.len();
             return isInsideRange ? DO_NOTHING : runOp(new Pmd.Split(range.mm(), pmdStart, /* freeze= */ false));
         }));
     }

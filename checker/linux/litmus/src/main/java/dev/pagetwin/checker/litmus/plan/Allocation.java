@@ -1,12 +1,11 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.usually;
 import static dev.pagetwin.checker.litmus.plan.Plans.CANNOT_RUN;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
 import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
@@ -96,7 +95,9 @@ public final class Allocation {
 
     /** Runs an operation that allocates one page. If that fails by injection, {@code afterFailure} follows. */
     static Plan withFreePage(Function<@Nullable Pfn, Op> operation, Plan afterFailure) {
-        return orInjectedFailure(withFreeFolio(/* order= */ 0, operation::apply), sequence(runOp(operation.apply(FAILED)), afterFailure));
+        return orInjectedFailure(
+                withFreeFolio(/* order= */ 0, operation::apply),
+                sequence(runOp(operation.apply(FAILED)), afterFailure));
     }
 
     /**

@@ -2,13 +2,13 @@ package dev.pagetwin.checker.litmus.plan;
 
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
-import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
 import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -166,8 +166,8 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case MUNMAP_ALL -> VmaPlans.munmapAll(mm);
             // Change the protection up to the first hole, and then fault in the mlocked pages that became writable.
             case MPROTECT ->
-                populating.mprotectThenPopulateLocked(
-                        range.forMappedPartUpToHole(part -> VmaPlans.mprotect(part, VmaPlans.requestedProt(call), call.has(Arg.MTE))));
+                populating.mprotectThenPopulateLocked(range.forMappedPartUpToHole(
+                        part -> VmaPlans.mprotect(part, VmaPlans.requestedProt(call), call.has(Arg.MTE))));
             // KSM finds a merged page by its address. So if the range moves, Linux first unmerges its pages.
             case MREMAP ->
                 sequence(
@@ -188,7 +188,9 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case DONTNEED -> range.adviseMappedParts(Vma::locked, VmaPlans::dontneed);
             // The model cannot zap in a locked VMA, so the call is supported only where plain DONTNEED can run.
             case DONTNEED_LOCKED ->
-                range.adviseMappedParts(NEVER_REFUSED, part -> firstThatCanRun(VmaPlans.dontneed(part), unsupported("zapping in a locked VMA")));
+                range.adviseMappedParts(
+                        NEVER_REFUSED,
+                        part -> firstThatCanRun(VmaPlans.dontneed(part), unsupported("zapping in a locked VMA")));
             case REMOVE -> range.adviseMappedParts(vma -> vma.locked() || !vma.shared(), FilePlans::remove);
             case PUNCH -> FilePlans.punch(call, call.len());
             // A truncation is a hole that reaches to the end of the file.
@@ -210,7 +212,8 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case WILLNEED -> range.adviseMappedParts(NEVER_REFUSED, AdvicePlans::willneed);
             case RECLAIM -> CgroupReclaimPlans.reclaimAll(call.len(), call.get(Arg.WAIT), sizes);
             case SWAPOFF -> SwapoffPlans.swapoff();
-            case MIGRATE -> new MovePagesPlans(range, call.get(Arg.NODE), /* onlyExclusive= */ call.has(Arg.MOVE)).movePages();
+            case MIGRATE ->
+                new MovePagesPlans(range, call.get(Arg.NODE), /* onlyExclusive= */ call.has(Arg.MOVE)).movePages();
             case SOFT_OFFLINE -> populating.softOffline();
             case SPLIT -> AdvicePlans.split(range, call.get(Arg.ORDER));
             case COLLAPSE -> CollapsePlans.collapse(range, sizes);

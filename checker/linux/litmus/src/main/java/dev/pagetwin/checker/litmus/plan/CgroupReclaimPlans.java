@@ -1,19 +1,18 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
 import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
 import static dev.pagetwin.checker.litmus.plan.Plans.usuallyIf;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
-import dev.pagetwin.spec.op.swap.Reclaim;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import java.util.List;
@@ -58,7 +57,8 @@ final class CgroupReclaimPlans {
         int executorPages = sizes.hasSmallerOrders() ? EXECUTOR_PAGES_WITH_LARGE_FOLIOS : EXECUTOR_PAGES;
         return withState(start -> {
             int testPages = start.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages());
-            boolean mayEndEarly = requestedPages < testPages + executorPages || microseconds < MICROSECONDS_FOR_ALL_PAGES;
+            boolean mayEndEarly =
+                    requestedPages < testPages + executorPages || microseconds < MICROSECONDS_FOR_ALL_PAGES;
             // A reclaim that ends early may miss any mapped folio.
             List<Pfn> missable = start.folios().keys().stream()
                     .filter(folio -> mayEndEarly && start.mappingsOfFolio(folio) > 0)
@@ -111,8 +111,7 @@ final class CgroupReclaimPlans {
      */
     private static boolean isMappedShmemWhileSwapIsFull(Machine m, Pfn folio) {
         boolean isSwapFull = Allocation.swapHasOnlyOneSlot(m) && m.anySlotInUse(SwapDeviceId.FIRST);
-        return isSwapFull && m.file().holds(folio)
-                && m.mappings(folio) > 0;
+        return isSwapFull && m.file().holds(folio) && m.mappings(folio) > 0;
     }
 
     /**

@@ -1,20 +1,20 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
-import static dev.pagetwin.checker.litmus.plan.Plans.usually;
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
-import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
-import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
-import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
+import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 import static dev.pagetwin.checker.litmus.plan.Plans.report;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.usually;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -132,7 +132,8 @@ final class CollapsePlans {
 
     /** Allocates the large folio, copies the pages into it, and maps it. The allocation may fail by injection. */
     private static Plan copyToLargeFolio(MmId mm, Va start, int order) {
-        Plan allocate = Allocation.withFreeFolio(order, page -> new Collapse(mm, start, order, page, /* busy= */ false));
+        Plan allocate =
+                Allocation.withFreeFolio(order, page -> new Collapse(mm, start, order, page, /* busy= */ false));
         Plan failToAllocate = runOp(new Collapse(mm, start, order, Allocation.FAILED, /* busy= */ false));
         Plan install = sequence(runOp(new Collapse.Install(mm)), recordModelLimit(PlanLimit.COLLAPSE_TO_PMD));
         // Each of the three steps is skipped if it cannot run, for example after the allocation has failed.

@@ -1,23 +1,23 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
-import static dev.pagetwin.checker.litmus.plan.Plans.usually;
-import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.CANNOT_RUN;
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
-import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
-import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
+import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
 import static dev.pagetwin.checker.litmus.plan.Plans.prefer;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 import static dev.pagetwin.checker.litmus.plan.Plans.report;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.usually;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Prot;
@@ -162,14 +162,17 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         Plan large = sizes.largestOrderThatCanRun(order -> {
             Va start = FolioSizes.alignDown(va, order);
             Plan allocate = Allocation.withFreeFolio(order, page -> new Large.Fault(mm, start, order, page));
-            Plan failAndFallBack = sequence(runOp(new Large.Fault(mm, start, order, Allocation.FAILED)), ifPossible(small));
+            Plan failAndFallBack =
+                    sequence(runOp(new Large.Fault(mm, start, order, Allocation.FAILED)), ifPossible(small));
             return orInjectedFailure(allocate, failAndFallBack);
         });
         Va pmdStart = FolioSizes.alignDown(va, sizes.largestOrder());
         // Allocate a THP. After an injected failure, fall back to a large folio, and then to a small page.
         Plan huge = orInjectedFailure(
                 Allocation.withFreeFolio(sizes.largestOrder(), page -> new Pmd.Fault(mm, pmdStart, page)),
-                sequence(runOp(new Pmd.Fault(mm, pmdStart, Allocation.FAILED)), firstThatCanRun(large, small, DO_NOTHING)));
+                sequence(
+                        runOp(new Pmd.Fault(mm, pmdStart, Allocation.FAILED)),
+                        firstThatCanRun(large, small, DO_NOTHING)));
         return prefer(sizes.hasPmdSize() ? huge : CANNOT_RUN, large, small);
     }
 
@@ -200,7 +203,8 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         Plan allocate = Allocation.withFreePage(page -> new Shmem.Add(offset, page), afterFailedAllocation);
         Plan swapIn = new SwapInPlans(mm, va, write, sizes, afterFailedAllocation).shmemFault();
         // Three cases: the page is in the page cache, the offset is a hole, or the page is in swap.
-        Plan fault = firstThatCanRun(runOp(map), sequence(allocate, runOpIfPossible(map)), sequence(swapIn, runOpIfPossible(map)));
+        Plan fault = firstThatCanRun(
+                runOp(map), sequence(allocate, runOpIfPossible(map)), sequence(swapIn, runOpIfPossible(map)));
         if (write) {
             return fault;
         }
@@ -255,17 +259,20 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
 
     /** Makes a shared page exclusive ({@code PG_anon_exclusive}) without making it writable. */
     Plan unshare() {
-        Plan copy = Allocation.withFreePage(page -> new Unshare.Copy(mm, va, page, /* busy= */ false), afterFailedAllocation);
+        Plan copy = Allocation.withFreePage(
+                page -> new Unshare.Copy(mm, va, page, /* busy= */ false), afterFailedAllocation);
         Plan dirtyPte = dirtyPtes(mm, List.of(va));
         // Linux 6.12 maps the copy with a dirty PTE. Linux 7.3 does so only since 7.3.9, so it may do either.
         Plan dirtyPteByRelease = onLinux612Or73(dirtyPte, either(dirtyPte, DO_NOTHING));
         // Map the copy, if there is one to map.
         Plan map = ifPossible(sequence(runOp(new Cow.Map(mm)), dirtyPteByRelease));
         // The model copies a page of a large folio even for its only owner, which is a known difference from Linux 7.3.
-        Plan noteDifferenceFromLinux =
-                when(this::isSoleOwnerOfLargeFolio, onLinux612Or73(DO_NOTHING, recordModelLimit(PlanLimit.LARGE_FOLIO_UNSHARE)));
+        Plan noteDifferenceFromLinux = when(
+                this::isSoleOwnerOfLargeFolio,
+                onLinux612Or73(DO_NOTHING, recordModelLimit(PlanLimit.LARGE_FOLIO_UNSHARE)));
         // Make the page itself exclusive if possible. Otherwise copy it. If neither applies, do nothing.
-        return firstThatCanRun(runOp(new Unshare.Reuse(mm, va)), sequence(noteDifferenceFromLinux, copy, map), DO_NOTHING);
+        return firstThatCanRun(
+                runOp(new Unshare.Reuse(mm, va)), sequence(noteDifferenceFromLinux, copy, map), DO_NOTHING);
     }
 
     private boolean isSoleOwnerOfLargeFolio(Machine m) {

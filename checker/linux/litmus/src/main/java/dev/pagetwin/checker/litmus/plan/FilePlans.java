@@ -1,20 +1,20 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
+import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
 import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 import static dev.pagetwin.checker.litmus.plan.Plans.repeatWhile;
-import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.report;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
-import dev.pagetwin.spec.Machine;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.shmem.Punch;
 import dev.pagetwin.spec.op.shmem.Shmem;
 import dev.pagetwin.spec.state.MmId;
@@ -92,7 +92,10 @@ final class FilePlans {
 
     private static Plan faultThroughAnyVma(Machine m, Offset offset) {
         for (MmId mm : m.mms().keys()) {
-            Va va = m.mm(mm).vmas().first(vma -> Objects.equals(offset, vma.offset()) && vma.prot().readable());
+            Va va = m.mm(mm)
+                    .vmas()
+                    .first(vma ->
+                            Objects.equals(offset, vma.offset()) && vma.prot().readable());
             if (va != null) {
                 return new SwapInPlans(mm, va, /* write= */ false, FolioSizes.SMALL, DO_NOTHING).shmemFault();
             }

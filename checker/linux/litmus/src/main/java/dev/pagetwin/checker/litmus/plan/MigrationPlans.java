@@ -1,22 +1,22 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
-import static dev.pagetwin.checker.litmus.plan.Plans.usually;
-import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.CANNOT_RUN;
-import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
+import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
+import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
 import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
 import static dev.pagetwin.checker.litmus.plan.Plans.prefer;
+import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 import static dev.pagetwin.checker.litmus.plan.Plans.repeat;
 import static dev.pagetwin.checker.litmus.plan.Plans.repeatWhile;
-import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.usually;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.fork.ZeroPage;
@@ -46,7 +46,9 @@ final class MigrationPlans {
             // The pages are listed from m, the state before the split, in which they still form one folio.
             Plan inPieces = sequence(
                     split(folio, /* order= */ 0),
-                    forEach(afterSplit -> m.pagesOf(folio), page -> migrate(page, node, /* ifNotMigrated= */ DO_NOTHING)));
+                    forEach(
+                            afterSplit -> m.pagesOf(folio),
+                            page -> migrate(page, node, /* ifNotMigrated= */ DO_NOTHING)));
             return Rmap.of(m, folio).isQueuedForSplit(m) ? prefer(inPieces, whole) : prefer(whole, inPieces);
         });
     }
@@ -68,11 +70,13 @@ final class MigrationPlans {
                 runOp(new Migrate.Isolate(page)),
                 moveIsolated(page, (m, to) -> Allocation.nodeOf(m, to) == Allocation.nodeOf(m, page)),
                 // Take the old page out of use. If that is not possible, end the migration and return EBUSY.
-                firstThatCanRun(runOp(new SoftOffline(page)), sequence(runOp(new Migrate.Finish(page)), endCallWith("EBUSY"))));
+                firstThatCanRun(
+                        runOp(new SoftOffline(page)), sequence(runOp(new Migrate.Finish(page)), endCallWith("EBUSY"))));
         // Split a large folio first. The split frees a page of zeroes, which then needs no migration. If the migration
         // cannot begin, the call returns EBUSY.
         return sequence(
-                ifPossible(split(page, /* order= */ 0)), when(m -> !m.free(page), firstThatCanRun(migration, endCallWith("EBUSY"))));
+                ifPossible(split(page, /* order= */ 0)),
+                when(m -> !m.free(page), firstThatCanRun(migration, endCallWith("EBUSY"))));
     }
 
     /**
@@ -81,7 +85,8 @@ final class MigrationPlans {
      */
     static Plan evacuate(Pfn folio) {
         return sequence(
-                moveIsolated(folio, (m, page) -> m.taggable(page) && m.empty(m.block(page))), runOp(new Migrate.Finish(folio)));
+                moveIsolated(folio, (m, page) -> m.taggable(page) && m.empty(m.block(page))),
+                runOp(new Migrate.Finish(folio)));
     }
 
     /**
@@ -92,7 +97,8 @@ final class MigrationPlans {
     private static Plan moveIsolated(Pfn folio, BiPredicate<Machine, Pfn> isAllowedDestination) {
         return withState(m -> {
             Rmap rmap = Rmap.of(m, folio);
-            Plan copy = Allocation.withFreeFolio(m.folio(folio).order(), isAllowedDestination, to -> new Migrate.Copy(folio, to));
+            Plan copy = Allocation.withFreeFolio(
+                    m.folio(folio).order(), isAllowedDestination, to -> new Migrate.Copy(folio, to));
             return sequence(
                     unmap(rmap),
                     ifPossible(orInjectedFailure(copy, runOp(new Migrate.Copy(folio, Allocation.FAILED)))),
@@ -142,7 +148,8 @@ final class MigrationPlans {
      */
     private static Plan unmap(Rmap rmap) {
         // At the first address where that is possible, unmap a whole PMD, or else one PTE.
-        Plan unmapNext = rmap.atFirstPossibleAddress((mm, va) -> firstThatCanRun(runOp(new Pmd.Unmap(mm, va)), runOp(new Migrate.Unmap(mm, va))));
+        Plan unmapNext = rmap.atFirstPossibleAddress(
+                (mm, va) -> firstThatCanRun(runOp(new Pmd.Unmap(mm, va)), runOp(new Migrate.Unmap(mm, va))));
         Plan unmapAllUnlessPinned = repeat(when(m -> m.pinsOfFolio(rmap.head()) == 0, unmapNext, CANNOT_RUN));
         Plan singleAttempt = ifPossible(unmapNext);
         return sequence(unmapAllUnlessPinned, singleAttempt);
@@ -153,6 +160,7 @@ final class MigrationPlans {
         return repeatWhile(
                 rmap::hasMigrationEntries,
                 // At the first address where that is possible, remap a whole PMD, or else one PTE.
-                rmap.atFirstPossibleAddress((mm, va) -> firstThatCanRun(runOp(new Pmd.Remap(mm, va)), runOp(new Migrate.Remap(mm, va)))));
+                rmap.atFirstPossibleAddress(
+                        (mm, va) -> firstThatCanRun(runOp(new Pmd.Remap(mm, va)), runOp(new Migrate.Remap(mm, va)))));
     }
 }

@@ -1,14 +1,13 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.usually;
-import static dev.pagetwin.checker.litmus.plan.Plans.withStateAndKernel;
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 import static dev.pagetwin.checker.litmus.plan.Plans.prefer;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.report;
-
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
+import static dev.pagetwin.checker.litmus.plan.Plans.withStateAndKernel;
+
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;

@@ -2,14 +2,14 @@ package dev.pagetwin.checker.litmus.plan;
 
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
+import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
 import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
 import static dev.pagetwin.checker.litmus.plan.Plans.repeat;
-import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -66,12 +66,14 @@ final class MremapPlans {
         Op moveBatch = new Batch.Move(mm);
         Plan moveOnePte = runOp(new Mremap.MovePte(mm, Op.Alloc.OK));
         // After the failure, the same steps move the PTEs back.
-        Plan failAndRollBack =
-                sequence(runOp(new Mremap.MovePte(mm, Op.Alloc.FAILS)), VmaPlans.pteLoop(moveBatch, moveOnePte, Plans::repeat));
+        Plan failAndRollBack = sequence(
+                runOp(new Mremap.MovePte(mm, Op.Alloc.FAILS)), VmaPlans.pteLoop(moveBatch, moveOnePte, Plans::repeat));
         Plan afterFailure = sequence(failAndRollBack, mremap(call, range));
-        Plan afterSuccess =
-                call.has(Arg.DONTUNMAP) ? keepSourceMapped(range, m.mm(mm).vmas().at(range.va())) : DO_NOTHING;
-        Plan moveAll = VmaPlans.pteLoop(moveBatch, moveOnePte, moveNext -> moveOrFail(moveNext, afterSuccess, afterFailure));
+        Plan afterSuccess = call.has(Arg.DONTUNMAP)
+                ? keepSourceMapped(range, m.mm(mm).vmas().at(range.va()))
+                : DO_NOTHING;
+        Plan moveAll =
+                VmaPlans.pteLoop(moveBatch, moveOnePte, moveNext -> moveOrFail(moveNext, afterSuccess, afterFailure));
         // Begin the call, zap the old PTEs of the destination and of a truncated tail, and then move the PTEs.
         return sequence(runOp(begin), VmaPlans.zapRemainingPtes(mm), repeat(runOp(new Mremap.Clear(mm))), moveAll);
     }

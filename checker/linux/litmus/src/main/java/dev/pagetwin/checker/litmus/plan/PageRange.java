@@ -2,11 +2,11 @@ package dev.pagetwin.checker.litmus.plan;
 
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
-import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
 import static dev.pagetwin.checker.litmus.plan.Plans.report;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.spec.Machine;
@@ -155,7 +155,9 @@ record PageRange(MmId mm, Va va, int len) {
             }
             return sequence(
                     startsWithHole ? atHole : plan.apply(new PageRange(mm, va, size)),
-                    size == len ? DO_NOTHING : new PageRange(mm, va.plus(size), len - size).forEachPart(refuses, plan, atHole));
+                    size == len
+                            ? DO_NOTHING
+                            : new PageRange(mm, va.plus(size), len - size).forEachPart(refuses, plan, atHole));
         });
     }
 }

@@ -1,17 +1,15 @@
 package dev.pagetwin.checker.litmus.plan;
 
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
-import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
-import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
+import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
-import java.util.function.Predicate;
-import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.access.Store;
 import dev.pagetwin.spec.op.fork.Dma;
@@ -19,6 +17,8 @@ import dev.pagetwin.spec.op.fork.Pin;
 import dev.pagetwin.spec.op.fork.Unpin;
 import dev.pagetwin.spec.op.migrate.Migrate;
 import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.function.Predicate;
 
 /**
  * Builds the {@link Plan}s of the calls that pin a page, write to it as a device does, and unpin it. On a real kernel,
@@ -63,7 +63,8 @@ record PinPlans(PageRange range, FolioSizes sizes) {
     }
 
     private Plan writeThroughPin(Va va, int data) {
-        Predicate<Machine> isFolioClean = m -> !m.folio(m.mm(range.mm()).pins().at(va).page()).dirty();
+        Predicate<Machine> isFolioClean =
+                m -> !m.folio(m.mm(range.mm()).pins().at(va).page()).dirty();
         return sequence(
                 when(isFolioClean, recordModelLimit(PlanLimit.DIRTY_BY_DMA)), runOp(new Dma(range.mm(), va, data)));
     }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import java.util.function.BiFunction;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
@@ -8,6 +7,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -56,7 +56,8 @@ final class Plans {
     record Unsupported(String feature) implements Plan {
         @Override
         public List<PlanMove> nextMoves(Machine m, KernelChoices kernel) {
-            return List.of(new PlanMove(List.of(new Remark(Remark.Kind.LACKS, feature)), /* op= */ null, NoOperation.END_OF_CALL));
+            return List.of(new PlanMove(
+                    List.of(new Remark(Remark.Kind.LACKS, feature)), /* op= */ null, NoOperation.END_OF_CALL));
         }
     }
 

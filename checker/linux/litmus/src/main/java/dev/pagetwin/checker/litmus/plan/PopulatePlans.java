@@ -2,15 +2,14 @@ package dev.pagetwin.checker.litmus.plan;
 
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
-import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
+import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
-import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -77,7 +76,9 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
                 .filter(va -> isLockedPrivate(before, va, /* writable= */ false))
                 .filter(va -> isLockedPrivate(after, va, /* writable= */ true))
                 .toList();
-        Plan populate = forEach(m -> pages, va -> faults(va, /* write= */ true).thenAccess(touchForWrite(va), signalName -> DO_NOTHING));
+        Plan populate = forEach(
+                m -> pages,
+                va -> faults(va, /* write= */ true).thenAccess(touchForWrite(va), signalName -> DO_NOTHING));
         return pages.isEmpty() ? DO_NOTHING : either(DO_NOTHING, populate);
     }
 
@@ -126,7 +127,10 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
             Pte.Present pte = m.mm(range.mm()).presentAt(va);
             return pte.dirty()
                     ? DO_NOTHING
-                    : firstThatCanRun(runOp(new GupWrite(range.mm(), va, m.page(pte.page()).data())), WAIT);
+                    : firstThatCanRun(
+                            runOp(new GupWrite(
+                                    range.mm(), va, m.page(pte.page()).data())),
+                            WAIT);
         });
     }
 

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.withStateAndKernel;
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
 import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
+import static dev.pagetwin.checker.litmus.plan.Plans.withStateAndKernel;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
@@ -67,7 +67,9 @@ record ReadaheadPlans(MmId mm, Va va) {
         // For each neighbour, explore both leaving it in swap and reading it.
         return forEach(
                 now -> neighbours,
-                slot -> either(DO_NOTHING, Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new Readahead(slot, page))));
+                slot -> either(
+                        DO_NOTHING,
+                        Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new Readahead(slot, page))));
     }
 
     /** The swap slots of the PTEs that lie within a readahead window of the fault. */

@@ -1,26 +1,24 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
-import static dev.pagetwin.checker.litmus.plan.Plans.usually;
-import static dev.pagetwin.checker.litmus.plan.Plans.usuallyNot;
-import static dev.pagetwin.checker.litmus.plan.Plans.withStateAndKernel;
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
-import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
-import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
+import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
 import static dev.pagetwin.checker.litmus.plan.Plans.prefer;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.usually;
 import static dev.pagetwin.checker.litmus.plan.Plans.usuallyIf;
+import static dev.pagetwin.checker.litmus.plan.Plans.usuallyNot;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
+import static dev.pagetwin.checker.litmus.plan.Plans.withStateAndKernel;
 
-import dev.pagetwin.spec.state.SlotId;
-import java.util.function.Function;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.large.Batch;
@@ -30,7 +28,9 @@ import dev.pagetwin.spec.op.swap.Reclaim;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
@@ -127,7 +127,8 @@ public final class ReclaimPlans {
             Plan single = runOp(new LazyFree.Discard(mm, va, /* busy= */ false));
             Plan wholeFolio = runOp(new Batch.Discard(mm, va, /* busy= */ false));
             // Try the first dirty PTE of the batch before its clean PTEs, so that a dirty batch stays mapped.
-            Plan batch = withState(m -> runOp(new LazyFree.Discard(mm, firstDirtyInBatch(m, mm, va), /* busy= */ false)));
+            Plan batch =
+                    withState(m -> runOp(new LazyFree.Discard(mm, firstDirtyInBatch(m, mm, va), /* busy= */ false)));
             // Linux 6.12 goes PTE by PTE where it can. Linux 7.3 tries the whole folio first, and then one batch.
             Plan onLinux612 = firstThatCanRun(single, wholeFolio, DO_NOTHING);
             Plan onLinux73 = firstThatCanRun(wholeFolio, batch, DO_NOTHING);

@@ -3,8 +3,8 @@ package dev.pagetwin.checker.litmus.plan;
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 import static dev.pagetwin.checker.litmus.plan.Plans.hiddenChoice;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.state.MmId;
@@ -153,8 +153,9 @@ record Rmap(Pfn head, int pages) {
             }
             WalkOrder order = WalkOrder.of(m, addresses, address -> endsWalk.test(m, address));
             boolean isLarge = pages > 1;
-            List<Plan> walks =
-                    order.possibleWalks(isLarge).stream().map(walk -> visit(walk, plan)).toList();
+            List<Plan> walks = order.possibleWalks(isLarge).stream()
+                    .map(walk -> visit(walk, plan))
+                    .toList();
             // The order depends on kernel state that the model lacks, so each possible walk is explored. Within one
             // call, choices with equal keys come out the same. So folios in the same VMAs are walked in the same order.
             return hiddenChoice(List.of(order.stops(), isLarge), walks);
@@ -165,8 +166,9 @@ record Rmap(Pfn head, int pages) {
     private Plan visit(List<Address> addresses, BiFunction<MmId, Va, Plan> plan) {
         return forEach(
                 now -> addresses,
-                address -> withState(
-                        m -> mapsFolio(m, address.mm(), address.va()) ? plan.apply(address.mm(), address.va()) : DO_NOTHING));
+                address -> withState(m -> mapsFolio(m, address.mm(), address.va())
+                        ? plan.apply(address.mm(), address.va())
+                        : DO_NOTHING));
     }
 
     /**

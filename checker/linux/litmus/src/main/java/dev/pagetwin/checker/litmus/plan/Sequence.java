@@ -35,7 +35,8 @@ record Sequence(Plan current, Plan[] parts, int nextPart) implements Plan {
                     if (isLastPart || waitsOrEndsCall) {
                         moves.add(move);
                     } else if (move.op() != null) {
-                        moves.add(new PlanMove(move.remarks(), move.op(), new Sequence(move.remainingPlan(), parts, following)));
+                        moves.add(new PlanMove(
+                                move.remarks(), move.op(), new Sequence(move.remainingPlan(), parts, following)));
                     } else if (!remarksForFollowingPart.contains(move.remarks())) {
                         remarksForFollowingPart.add(move.remarks());
                     }

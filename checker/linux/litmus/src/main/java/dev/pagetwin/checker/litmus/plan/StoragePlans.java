@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
+import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
 import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
 import static dev.pagetwin.checker.litmus.plan.Plans.repeatWhile;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
@@ -72,12 +72,13 @@ record StoragePlans(MmId mm, Va va, Pfn page) {
                 frame -> ifPossible(sequence(runOp(new Migrate.Isolate(frame)), MigrationPlans.evacuate(frame))));
         boolean isLastAttempt = reservation.tries() + 1 == Storage.TRIES;
         Plan failAsBusy = sequence(
-                runOp(new Storage.Fail(mm, Storage.Why.BUSY)),
-                isLastAttempt ? migrateIfIsolated() : DO_NOTHING);
+                runOp(new Storage.Fail(mm, Storage.Why.BUSY)), isLastAttempt ? migrateIfIsolated() : DO_NOTHING);
         return sequence(
                 emptyBlock,
                 // Claim the block, or else fail as busy. An injected allocation failure gives NOMEM instead.
-                orInjectedFailure(firstThatCanRun(runOp(new Storage.Claim(mm)), failAsBusy), runOp(new Storage.Fail(mm, Storage.Why.NOMEM))));
+                orInjectedFailure(
+                        firstThatCanRun(runOp(new Storage.Claim(mm)), failAsBusy),
+                        runOp(new Storage.Fail(mm, Storage.Why.NOMEM))));
     }
 
     /** Completes the migration of the faulting page, if the operation before has isolated it. */

@@ -1,17 +1,17 @@
 package dev.pagetwin.checker.litmus.plan;
 
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
+import static dev.pagetwin.checker.litmus.plan.Plans.either;
+import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
+import static dev.pagetwin.checker.litmus.plan.Plans.prefer;
+import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.usually;
 import static dev.pagetwin.checker.litmus.plan.Plans.usuallyNot;
-import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
-import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
-import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
-import static dev.pagetwin.checker.litmus.plan.Plans.either;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
-import static dev.pagetwin.checker.litmus.plan.Plans.prefer;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
-import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -159,7 +159,8 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
             }
             // "busy" stands for the reference that the queue holds.
             Plan copy = sequence(
-                    Allocation.withFreePage(page -> new Cow.Copy(mm, va, page, /* busy= */ true), afterFailedAllocation),
+                    Allocation.withFreePage(
+                            page -> new Cow.Copy(mm, va, page, /* busy= */ true), afterFailedAllocation),
                     runOpIfPossible(new Cow.Map(mm)));
             // Linux 6.12 never copies here. Linux 7.3 may or may not.
             return onLinux612Or73(DO_NOTHING, either(DO_NOTHING, copy));

@@ -1,17 +1,17 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.CANNOT_RUN;
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
 import static dev.pagetwin.checker.litmus.plan.Plans.prefer;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -72,7 +72,8 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
      * task has handled the fault first, {@code finish} is left out.
      */
     private Plan readUnlessCachedThen(Function<SlotId, Plan> read, Plan finish) {
-        Plan failure = sequence(runOp(new SwapIn.Read(mm, Allocation.FAILED, /* bypass= */ false)), afterFailedAllocation);
+        Plan failure =
+                sequence(runOp(new SwapIn.Read(mm, Allocation.FAILED, /* bypass= */ false)), afterFailedAllocation);
         return withState(m -> {
             // The state of this process's fault in progress.
             SwappingIn fault = m.call(mm, SwappingIn.class);

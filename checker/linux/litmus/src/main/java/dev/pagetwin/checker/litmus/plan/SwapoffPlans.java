@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.litmus.plan;
 
 import static dev.pagetwin.checker.litmus.plan.Plans.CANNOT_RUN;
+import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
 import static dev.pagetwin.checker.litmus.plan.Plans.repeatWhile;
-import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.shmem.Shmem;

@@ -1,20 +1,19 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.withStateAndKernel;
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
-import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
-import static dev.pagetwin.checker.litmus.plan.Plans.withState;
-import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
+import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
+import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 import static dev.pagetwin.checker.litmus.plan.Plans.repeat;
 import static dev.pagetwin.checker.litmus.plan.Plans.repeatWhile;
-import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
+import static dev.pagetwin.checker.litmus.plan.Plans.withStateAndKernel;
 
-import java.util.function.Predicate;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.spec.Machine;
@@ -44,6 +43,7 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -67,14 +67,20 @@ final class VmaPlans {
     static Plan mmap(Call call, PageRange range) {
         Op map = call.is(Arg.MAP, "shared")
                 ? new Shmem.Mmap(
-                        range.mm(), range.va(), range.len(), Offset.of(call.get(Arg.OFF)), requestedProt(call), call.has(Arg.MTE))
+                        range.mm(),
+                        range.va(),
+                        range.len(),
+                        Offset.of(call.get(Arg.OFF)),
+                        requestedProt(call),
+                        call.has(Arg.MTE))
                 : new Mmap(range.mm(), range.va(), range.len(), requestedProt(call), call.has(Arg.MTE));
         return sequence(munmap(range), runOp(map));
     }
 
     /** munmap: for each mapped part of the range, removes its VMAs and zaps its PTEs. Holes are skipped. */
     static Plan munmap(PageRange range) {
-        return range.forEachMappedPart(part -> sequence(runOp(new Munmap(part.mm(), part.va(), part.len())), zapRemainingPtes(part.mm())));
+        return range.forEachMappedPart(
+                part -> sequence(runOp(new Munmap(part.mm(), part.va(), part.len())), zapRemainingPtes(part.mm())));
     }
 
     /** Unmaps the whole address space of a process. */
@@ -84,7 +90,8 @@ final class VmaPlans {
 
     /** {@code MADV_DONTNEED}: zaps the PTEs of the range, and keeps its VMAs. */
     static Plan dontneed(PageRange range) {
-        return sequence(runOp(new Madvise(range.mm(), range.va(), range.len(), Advice.DONTNEED)), zapRemainingPtes(range.mm()));
+        return sequence(
+                runOp(new Madvise(range.mm(), range.va(), range.len(), Advice.DONTNEED)), zapRemainingPtes(range.mm()));
     }
 
     /** exit: ends the process and zaps its PTEs. The model's last process cannot exit, so it only unmaps everything. */
@@ -158,7 +165,8 @@ final class VmaPlans {
     static Plan fork(MmId mm, MmId child) {
         Plan failAndTearDown = sequence(runOp(new Fork.CopyPte(mm, Op.Alloc.FAILS)), zapRemainingPtes(child));
         Plan sharePage = orInjectedFailure(runOp(new Fork.CopyPte(mm, Op.Alloc.OK)), failAndTearDown);
-        Plan copyPage = Allocation.withFreePage(page -> new ForkCopy(mm, page), /* afterFailure= */ zapRemainingPtes(child));
+        Plan copyPage =
+                Allocation.withFreePage(page -> new ForkCopy(mm, page), /* afterFailure= */ zapRemainingPtes(child));
         // For the next PTE: share a whole batch if possible, or else share one page, or else copy the page.
         Plan copyNext = firstThatCanRun(runOp(new Batch.Fork(mm)), sharePage, copyPage);
         Plan copyAll = repeatWhile(m -> m.beingForked(child), copyOrSkipNextPte(copyNext, mm));
@@ -202,6 +210,7 @@ final class VmaPlans {
     /** {@code MADV_DONTFORK}, {@code MADV_WIPEONFORK} and their opposites. */
     static Plan adviseFork(PageRange range, ForkAdvice advice) {
         Predicate<Vma> refuses = vma -> advice == ForkAdvice.WIPEONFORK && vma.shared();
-        return range.adviseMappedParts(refuses, part -> runOp(new MadviseFork(part.mm(), part.va(), part.len(), advice)));
+        return range.adviseMappedParts(
+                refuses, part -> runOp(new MadviseFork(part.mm(), part.va(), part.len(), advice)));
     }
 }

@@ -55,8 +55,8 @@ record WalkOrder(List<List<Visit>> visitsByProcess) {
         int next = 0;
         boolean hasEnded = false;
         while (next < addresses.size() && !hasEnded) {
-            PageRange vma =
-                    PageRange.ofVma(m, addresses.get(next).mm(), addresses.get(next).va());
+            PageRange vma = PageRange.ofVma(
+                    m, addresses.get(next).mm(), addresses.get(next).va());
             int first = next;
             while (next < addresses.size()
                     && !hasEnded

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.litmus.run;
 
 import dev.pagetwin.checker.litmus.plan.CallPlans;
-import dev.pagetwin.checker.litmus.plan.KernelChoices;
 import dev.pagetwin.checker.litmus.plan.FolioSizes;
+import dev.pagetwin.checker.litmus.plan.KernelChoices;
 import dev.pagetwin.checker.litmus.plan.Plan;
 import dev.pagetwin.checker.litmus.plan.PlanMove;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -44,7 +44,9 @@ public final class CallInProgress {
 
     /** The ways to go on from a state. There is none if the call waits, or one of its steps is not possible. */
     public List<PlanMove> possibleMoves(Machine m) {
-        return remainingPlan.nextMoves(m, kernelChoices).stream().filter(move -> !move.isWaiting()).toList();
+        return remainingPlan.nextMoves(m, kernelChoices).stream()
+                .filter(move -> !move.isWaiting())
+                .toList();
     }
 
     /** Makes one of the {@link #possibleMoves} in a run. */

@@ -128,7 +128,8 @@ final class CaseBounds {
         Profile.Device device = asynchronous ? Profile.Device.ASYNC : Profile.Device.SYNC;
         Profile profile = design.profile(new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, device));
         if (profile.device() != device) {
-            throw new UnsupportedByModel("setup swap=" + setup.valueText(Arg.SWAP) + " with the design " + design.name());
+            throw new UnsupportedByModel(
+                    "setup swap=" + setup.valueText(Arg.SWAP) + " with the design " + design.name());
         }
         return profile;
     }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.litmus.run;
 
-import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.plan.PlanMove;
 import dev.pagetwin.checker.litmus.plan.Remark;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -143,7 +143,8 @@ final class CaseRun {
         List<PlanMove> moves = new ArrayList<>();
         if (!thread.isDone()) {
             // Only the call with fail-nth=* may get an injected failure, and only one.
-            kernelChoices.allowFailure(thread.callIndex == testCase.sweptFailureCall() && !recorder.hasInjectedFailure());
+            kernelChoices.allowFailure(
+                    thread.callIndex == testCase.sweptFailureCall() && !recorder.hasInjectedFailure());
             moves.addAll(callOf(thread).possibleMoves(run.machine()));
         }
         return moves;
@@ -152,7 +153,9 @@ final class CaseRun {
     /** The thread's current call, or a new {@link CallInProgress} if that call has taken no operation yet. */
     private CallInProgress callOf(CallingThread thread) {
         CallInProgress current = thread.current;
-        return current != null ? current : new CallInProgress(settings.plans().of(calls.get(thread.callIndex)), kernelChoices);
+        return current != null
+                ? current
+                : new CallInProgress(settings.plans().of(calls.get(thread.callIndex)), kernelChoices);
     }
 
     private void makeMove(CallingThread thread, PlanMove move) throws UnsupportedByModel {
@@ -181,8 +184,13 @@ final class CaseRun {
      */
     private void stopBranchingIfStateIsKnown(int nextCall) {
         if (hadChoiceOfReadahead && !run.isOver()) {
-            List<Object> state =
-                    List.of(nextCall, run.machine(), recorder.outcome(), release(), recorder.hasInjectedFailure(), Set.copyOf(limits.met()));
+            List<Object> state = List.of(
+                    nextCall,
+                    run.machine(),
+                    recorder.outcome(),
+                    release(),
+                    recorder.hasInjectedFailure(),
+                    Set.copyOf(limits.met()));
             if (decisions.revisits(state)) {
                 decisions.stopBranching();
             }

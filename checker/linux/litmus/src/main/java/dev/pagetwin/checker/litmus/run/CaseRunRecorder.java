@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.litmus.run;
 
-import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.plan.PlanMove;
 import dev.pagetwin.checker.litmus.plan.Remark;
@@ -64,7 +64,8 @@ final class CaseRunRecorder {
         this.limits = limits;
         for (int call = 0; call < calls.size(); call++) {
             Set<String> askedFacts = testCase.facts().shownBy(call, calls.get(call));
-            factsByCall.add(new CallFacts(calls.get(call), askedFacts, settings.plans().shownGranules(), data, limits));
+            factsByCall.add(
+                    new CallFacts(calls.get(call), askedFacts, settings.plans().shownGranules(), data, limits));
         }
     }
 
@@ -142,10 +143,14 @@ final class CaseRunRecorder {
 
     /** The outcome so far: the facts that the calls have shown, and the counters and costs that the test asks for. */
     RunOutcome outcome() {
-        RunOutcome shown = new RunOutcome(factsByCall.stream().map(CallFacts::shown).toList());
+        RunOutcome shown =
+                new RunOutcome(factsByCall.stream().map(CallFacts::shown).toList());
         // The lambda supplies each counter or cost that the test names, from the call that it belongs to.
         return testCase.facts()
-                .outcomeOf(shown, (measure, fact) -> factsByCall.get(fact.call()).counters().valueOf(fact.name()));
+                .outcomeOf(
+                        shown,
+                        (measure, fact) ->
+                                factsByCall.get(fact.call()).counters().valueOf(fact.name()));
     }
 
     /** Whether an allocation has been made to fail in this run. */

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.litmus.run;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.model.cex.shrink.SizedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -134,7 +134,8 @@ public final class CaseRunner {
      * Makes runs until all ways through the case have been tried, or the budget is used up. {@link Decisions} remembers
      * the choices of earlier runs, and steers each new run along a way that has not been tried.
      */
-    private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds) throws UnsupportedByModel, NotApplicable {
+    private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds)
+            throws UnsupportedByModel, NotApplicable {
         Findings findings = new Findings();
         Decisions decisions = new Decisions();
         SetupEffects effects = new SetupEffects(testCase.program(), test.namesSwap());
@@ -178,7 +179,9 @@ public final class CaseRunner {
     }
 
     private LiveRun boot(Bounds bounds) throws NotApplicable {
-        LiveRun run = LiveRun.boot(bounds, design, compare).skippingInvariantsWhileEqual().limitedTo(MAX_STEPS);
+        LiveRun run = LiveRun.boot(bounds, design, compare)
+                .skippingInvariantsWhileEqual()
+                .limitedTo(MAX_STEPS);
         // On a large machine, compare only every MAX_STEPS steps. No run is longer than that, so this turns the
         // comparison after each step off.
         return ModelSize.stateEntries(bounds) > MAX_SIZE_COMPARED_EACH_STEP ? run.compareEvery(MAX_STEPS) : run;

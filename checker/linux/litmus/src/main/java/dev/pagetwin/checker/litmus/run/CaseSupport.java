@@ -43,7 +43,11 @@ final class CaseSupport {
                 throw new UnsupportedByModel(unsupportedPart);
             }
             require(call.get(Arg.ORDER) <= Bounds.MAX_ORDER, call, Arg.ORDER, "");
-            require(!call.has(Arg.FAIL_NTH) || i == testCase.sweptFailureCall(), call, Arg.FAIL_NTH, "; write fail-nth=*");
+            require(
+                    !call.has(Arg.FAIL_NTH) || i == testCase.sweptFailureCall(),
+                    call,
+                    Arg.FAIL_NTH,
+                    "; write fail-nth=*");
             require(!call.has(Arg.DELAY) || i == testCase.sweptDelayCall(), call, Arg.DELAY, "; write delay=*");
         }
         for (Step step : program.steps()) {
@@ -77,12 +81,14 @@ final class CaseSupport {
         boolean hasForkOrMremapSinceKsm = false;
         for (Call call : calls) {
             if (call.type() == CallType.KSM) {
-                if (earlierKsm != null && (hasForkOrMremapSinceKsm || !earlierKsm.range().equals(call.range()))) {
+                if (earlierKsm != null
+                        && (hasForkOrMremapSinceKsm || !earlierKsm.range().equals(call.range()))) {
                     throw new UnsupportedByModel("ksm on more than one range");
                 }
                 earlierKsm = call;
             }
-            hasForkOrMremapSinceKsm |= earlierKsm != null && (call.type() == CallType.FORK || call.type() == CallType.MREMAP);
+            hasForkOrMremapSinceKsm |=
+                    earlierKsm != null && (call.type() == CallType.FORK || call.type() == CallType.MREMAP);
         }
     }
 }

@@ -119,7 +119,8 @@ final class DataValues {
                 .filter(written -> CallPlans.dataValue(written) == Integer.parseInt(value))
                 .toList();
         boolean allWritesCoverSameGranules = granuleRanges.size() == 1 && !variesByGranule;
-        return candidates.size() == 1 && allWritesCoverSameGranules ? candidates.get(0).toString()
+        return candidates.size() == 1 && allWritesCoverSameGranules
+                ? candidates.get(0).toString()
                 : RunOutcome.UNKNOWN;
     }
 }

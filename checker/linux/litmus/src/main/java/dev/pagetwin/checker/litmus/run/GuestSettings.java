@@ -108,7 +108,8 @@ final class GuestSettings {
             throw new UnsupportedByModel("large shmem folios");
         }
         if (swapDevice != setup.get(Arg.SWAP) && (op instanceof Reclaim.AddToSwap || op instanceof Pageout.Writepage)) {
-            throw new UnsupportedByModel("a change of the swap device; write swapoff swap=" + setup.valueText(Arg.SWAP));
+            throw new UnsupportedByModel(
+                    "a change of the swap device; write swapoff swap=" + setup.valueText(Arg.SWAP));
         }
         boolean fillsHole = op instanceof Fault || op instanceof ZeroPage.Fault || op instanceof Large.Fault;
         boolean hasRoomForThp = m.bounds().vas() >= (1 << Bounds.MAX_ORDER);

@@ -37,8 +37,9 @@ final class HardwareDirtyBits {
             afterWrite(before, stg.mm(), stg.va());
         }
         // The kernel moves the state into the software bit whenever it changes a PTE, but mremap keeps the bits.
-        List<Mapping> changed =
-                hardwareDirty.stream().filter(mapping -> !isDirtyIn(after, mapping)).toList();
+        List<Mapping> changed = hardwareDirty.stream()
+                .filter(mapping -> !isDirtyIn(after, mapping))
+                .toList();
         for (Mapping mapping : changed) {
             hardwareDirty.remove(mapping);
             if (op instanceof Mremap.MovePte || op instanceof Batch.Move) {

@@ -97,7 +97,9 @@ final class PageFacts {
         } else {
             addPhysicalPage(facts, page, /* isPrivate= */ offset == null);
         }
-        facts.put(RunOutcome.SAVED_TAGS, yesOrNo(slot != null && m.tagStore().saved().has(slot)));
+        facts.put(
+                RunOutcome.SAVED_TAGS,
+                yesOrNo(slot != null && m.tagStore().saved().has(slot)));
         facts.put(RunOutcome.SWAP_COUNT, Integer.toString(slot == null ? 0 : m.users(slot)));
         return facts;
     }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.litmus.run;
 
-import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.CallMeasure;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -63,7 +63,9 @@ final class ReachedLimits {
             boolean mayBeDiscarded = metBeforeMadvFree.contains(name) && CONTENT_FACTS.contains(fact);
             boolean isCostOrCounter = CallMeasure.named(fact) != null;
             if ((touches || mayBeDiscarded || isCostOrCounter) && !value.equals(RunOutcome.UNKNOWN)) {
-                unknownFactsByLimit.computeIfAbsent(limit, absent -> new LinkedHashSet<>()).add(fact);
+                unknownFactsByLimit
+                        .computeIfAbsent(limit, absent -> new LinkedHashSet<>())
+                        .add(fact);
                 reported = RunOutcome.UNKNOWN;
             }
         }

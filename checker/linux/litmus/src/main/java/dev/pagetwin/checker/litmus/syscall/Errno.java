@@ -6,11 +6,12 @@ import java.util.Map;
 /** The names of Linux's error numbers on arm64. */
 public final class Errno {
     /** The names of the error numbers from 1 on. */
-    private static final List<String> CONSECUTIVE_NAMES = List.of(("EPERM ENOENT ESRCH EINTR EIO ENXIO E2BIG ENOEXEC EBADF ECHILD"
-                    + " EAGAIN ENOMEM EACCES EFAULT ENOTBLK EBUSY EEXIST EXDEV ENODEV ENOTDIR EISDIR EINVAL ENFILE"
-                    + " EMFILE ENOTTY ETXTBSY EFBIG ENOSPC ESPIPE EROFS EMLINK EPIPE EDOM ERANGE EDEADLK ENAMETOOLONG"
-                    + " ENOLCK ENOSYS ENOTEMPTY ELOOP")
-            .split(" "));
+    private static final List<String> CONSECUTIVE_NAMES =
+            List.of(("EPERM ENOENT ESRCH EINTR EIO ENXIO E2BIG ENOEXEC EBADF ECHILD"
+                            + " EAGAIN ENOMEM EACCES EFAULT ENOTBLK EBUSY EEXIST EXDEV ENODEV ENOTDIR EISDIR EINVAL ENFILE"
+                            + " EMFILE ENOTTY ETXTBSY EFBIG ENOSPC ESPIPE EROFS EMLINK EPIPE EDOM ERANGE EDEADLK ENAMETOOLONG"
+                            + " ENOLCK ENOSYS ENOTEMPTY ELOOP")
+                    .split(" "));
 
     private static final Map<Long, String> HIGHER_NAMES = Map.ofEntries(
             Map.entry(61L, "ENODATA"),

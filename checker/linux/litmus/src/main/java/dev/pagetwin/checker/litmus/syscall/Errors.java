@@ -15,7 +15,8 @@ public final class Errors {
     /** The rule of a call with {@link Arg#ERROR}. */
     static final Rule RULE = Rule.checkingObservation(
                     (memory, call) -> call.valueText(Arg.ERROR).equals(documentedError(memory, call)),
-                    (memory, call, seen) -> Rule.requireResult(Errno.resultOfName(call.valueText(Arg.ERROR)), memory, seen))
+                    (memory, call, seen) ->
+                            Rule.requireResult(Errno.resultOfName(call.valueText(Arg.ERROR)), memory, seen))
             .definedOnlyIf(Rule::hasNoInjectedFailure);
 
     private Errors() {}

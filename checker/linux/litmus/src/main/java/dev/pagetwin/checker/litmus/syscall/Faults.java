@@ -3,8 +3,8 @@ package dev.pagetwin.checker.litmus.syscall;
 import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Page;
-import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.PageValue;
+import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 
@@ -20,7 +20,8 @@ final class Faults {
      *
      * @throws Violation if the observed fault, or its absence, is not allowed
      */
-    static boolean judgeAccessTookPlace(Memory memory, Call call, int i, Flag access, Observation seen) throws Violation {
+    static boolean judgeAccessTookPlace(Memory memory, Call call, int i, Flag access, Observation seen)
+            throws Violation {
         Page page = memory.page(call.range().page(i));
         Fault fault = seen.pages().get(i).fault();
         // ptrace uses FOLL_FORCE, so it writes to read-only private pages too.
@@ -48,13 +49,17 @@ final class Faults {
         if (vma.has(Flag.UFFD_MINOR) || (vma.has(Flag.UFFD_MISSING) && mayBeMissing(memory, page))) {
             return true;
         }
-        return access == Flag.WRITE && !WriteProtection.isAsync(memory) && Sets.any(page.values(), PageValue::writeProtected);
+        return access == Flag.WRITE
+                && !WriteProtection.isAsync(memory)
+                && Sets.any(page.values(), PageValue::writeProtected);
     }
 
     /**
      * Whether the page may be unpopulated. That is the kernel's choice for a page of zeros. Any other page must exist.
      */
     static boolean mayBeMissing(Memory memory, Page page) {
-        return Sets.any(page.valuesAfterPossibleReclaim(), value -> memory.possibleContents(page.vma(), value).contains(Content.ZERO));
+        return Sets.any(
+                page.valuesAfterPossibleReclaim(),
+                value -> memory.possibleContents(page.vma(), value).contains(Content.ZERO));
     }
 }

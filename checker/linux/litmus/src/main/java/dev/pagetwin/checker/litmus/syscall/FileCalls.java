@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.page.PageValue;
 import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import dev.pagetwin.checker.litmus.syscall.page.Page;
+import dev.pagetwin.checker.litmus.syscall.page.PageValue;
 import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.Set;
@@ -33,7 +33,8 @@ final class FileCalls {
             Rule.everyVma(vma -> vma.shared() && vma.has(Flag.WRITE) && !vma.has(Flag.LOCKED)), FileCalls::remove);
 
     /** A read of the file returns the data last written, through the file or a shared mapping. */
-    static final Rule READ = Rule.checkingObservation(Rule.ALWAYS, FileCalls::read).definedOnlyIf(FileCalls::ioIsPossible);
+    static final Rule READ =
+            Rule.checkingObservation(Rule.ALWAYS, FileCalls::read).definedOnlyIf(FileCalls::ioIsPossible);
 
     /** Reads the file through a pipe, which holds the page itself. */
     static final Rule SPLICE = Rule.checkingObservation(Rule::isNotHugetlb, FileCalls::read);
@@ -45,7 +46,8 @@ final class FileCalls {
                     read(memory, call, new Observation(seen.result(), seen.pages(), /* mayFail= */ true)));
 
     /** A write to the file changes its data, and no tag. */
-    static final Rule WRITE = Rule.checkingObservation(Rule::isNotHugetlb, FileCalls::write).definedOnlyIf(FileCalls::ioIsPossible);
+    static final Rule WRITE =
+            Rule.checkingObservation(Rule::isNotHugetlb, FileCalls::write).definedOnlyIf(FileCalls::ioIsPossible);
 
     private FileCalls() {}
 
@@ -90,7 +92,8 @@ final class FileCalls {
     }
 
     private static Memory dropPages(Memory memory, int offset, int len, UnaryOperator<Page> changeMapping) {
-        return memory.writeFile(offset, len, content -> Content.ZERO).withFileMappingsChanged(offset, len, changeMapping);
+        return memory.writeFile(offset, len, content -> Content.ZERO)
+                .withFileMappingsChanged(offset, len, changeMapping);
     }
 
     /**
@@ -128,7 +131,11 @@ final class FileCalls {
         }
         int offset = call.get(Arg.OFF);
         Set<Content> matching = Reads.requireMatching(
-                memory.file(offset), call, /* i= */ 0, Field.DATA, seen.pages().get(0).content());
+                memory.file(offset),
+                call,
+                /* i= */ 0,
+                Field.DATA,
+                seen.pages().get(0).content());
         return memory.withFile(offset, /* len= */ 1, old -> matching);
     }
 

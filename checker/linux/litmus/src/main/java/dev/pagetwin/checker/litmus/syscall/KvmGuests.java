@@ -16,7 +16,8 @@ final class KvmGuests {
      * {@code KVM_ARM_MTE_COPY_TAGS} to the guest. KVM refuses it while dirty logging is on, since the log would
      * miss the write.
      */
-    static final Rule POKE = Rule.checkingObservation(Rule.ALWAYS, KvmGuests::poke).definedOnlyIf(KvmGuests::setupAllowsGuest);
+    static final Rule POKE =
+            Rule.checkingObservation(Rule.ALWAYS, KvmGuests::poke).definedOnlyIf(KvmGuests::setupAllowsGuest);
 
     /** {@code KVM_ARM_MTE_COPY_TAGS} for all tags of a range, in one request. */
     static final Rule COPY = TagRanges.COPY.definedOnlyIf(KvmGuests::setupAllowsGuest);

@@ -31,11 +31,12 @@ final class Madvise {
             ruleOfAdvice(vma -> true, page -> page.with(Flag.DONTFORK, false)).withPrecondition(Rule::isNotHugetlb);
 
     /** A child gets zeroed pages in place of an anonymous range. */
-    static final Rule WIPEONFORK =
-            ruleOfAdvice(Vma::anonymous, page -> page.with(Flag.WIPEONFORK, true)).withPrecondition(Rule::isNotHugetlb);
+    static final Rule WIPEONFORK = ruleOfAdvice(Vma::anonymous, page -> page.with(Flag.WIPEONFORK, true))
+            .withPrecondition(Rule::isNotHugetlb);
 
     /** Undoes {@link #WIPEONFORK}. A droppable mapping is always wiped. */
-    static final Rule KEEPONFORK = ruleOfAdvice(vma -> !vma.has(Flag.DROPPABLE), page -> page.with(Flag.WIPEONFORK, false));
+    static final Rule KEEPONFORK =
+            ruleOfAdvice(vma -> !vma.has(Flag.DROPPABLE), page -> page.with(Flag.WIPEONFORK, false));
 
     /** Zaps the range and installs guard markers, on which every access faults. */
     static final Rule GUARD_INSTALL = ruleOfAdvice(

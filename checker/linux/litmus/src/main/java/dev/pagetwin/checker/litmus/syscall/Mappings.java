@@ -15,7 +15,8 @@ import java.util.stream.IntStream;
  */
 final class Mappings {
     /** mmap with {@code MAP_FIXED} ({@code mmap_region}). */
-    static final Rule MMAP = Rule.succeedingWithEffect(Mappings::acceptsMmap, Mappings::map).definedOnlyIf(Mappings::canPredictMmap);
+    static final Rule MMAP =
+            Rule.succeedingWithEffect(Mappings::acceptsMmap, Mappings::map).definedOnlyIf(Mappings::canPredictMmap);
 
     /** Makes the range a hole, whatever was mapped there. */
     static final Rule MUNMAP = Rule.succeedingWithEffect(Rule.ALWAYS, Rule.changingEachPage(page -> Page.HOLE));
@@ -26,12 +27,13 @@ final class Mappings {
     /**
      * Moves pages with their data and tags, or grows or shrinks in place ({@code move_vma}, {@code move_page_tables}).
      */
-    static final Rule MREMAP =
-            Rule.succeedingWithEffect(Mappings::acceptsMremap, Mappings::remap).definedOnlyIf(Mappings::canPredictMremap);
+    static final Rule MREMAP = Rule.succeedingWithEffect(Mappings::acceptsMremap, Mappings::remap)
+            .definedOnlyIf(Mappings::canPredictMremap);
 
     /** Unmaps everything. The result is what {@code VmLck} and {@code HugetlbPages} still count. */
     static final Rule MUNMAP_ALL = Rule.succeedingWithEffect(
-                    Rule.ALWAYS, (memory, call) -> memory.withPages(new Range(call.mm(), 0, memory.pages()), i -> Page.HOLE))
+                    Rule.ALWAYS,
+                    (memory, call) -> memory.withPages(new Range(call.mm(), 0, memory.pages()), i -> Page.HOLE))
             .definedOnlyIf(Rule::hasNoInjectedFailure);
 
     /**
@@ -80,7 +82,8 @@ final class Mappings {
 
     /** The range must have no hole, and a file on disk cannot get {@code PROT_MTE}. */
     private static boolean acceptsMprotect(Memory memory, Call call) {
-        return memory.allVmasMatch(call.range(), vma -> vma.mapped() && !(call.has(Arg.MTE) && memory.mapsDiskFile(vma)));
+        return memory.allVmasMatch(
+                call.range(), vma -> vma.mapped() && !(call.has(Arg.MTE) && memory.mapsDiskFile(vma)));
     }
 
     private static Memory mprotect(Memory memory, Call call) {
@@ -99,7 +102,8 @@ final class Mappings {
     private static boolean acceptsMremap(Memory memory, Call call) {
         Vma first = memory.vma(call.mm(), call.va());
         boolean isOneVma = IntStream.range(0, call.len())
-                .allMatch(i -> memory.vma(call.mm(), call.va() + i).withoutPteFlags().equals(first.pagesFurtherOn(i)));
+                .allMatch(i ->
+                        memory.vma(call.mm(), call.va() + i).withoutPteFlags().equals(first.pagesFurtherOn(i)));
         if (!first.mapped() || !isOneVma) {
             return false;
         }

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.litmus.syscall;
 
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Page;
-import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.PageValue;
+import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -160,11 +160,12 @@ public final class Memory {
     Memory withFileMappingsChanged(int offset, int len, UnaryOperator<Page> change) {
         Memory memory = this;
         for (int mm = 0; mm < PROCESSES; mm++) {
-            memory = memory.withEachPageChanged(new Range(mm, 0, pagesOfProcess(mm).size()), page -> {
-                int pageOffset = page.vma().offset();
-                boolean mapsPart = page.vma().fileBacked() && pageOffset >= offset && pageOffset < offset + len;
-                return mapsPart ? change.apply(page) : page;
-            });
+            memory = memory.withEachPageChanged(
+                    new Range(mm, 0, pagesOfProcess(mm).size()), page -> {
+                        int pageOffset = page.vma().offset();
+                        boolean mapsPart = page.vma().fileBacked() && pageOffset >= offset && pageOffset < offset + len;
+                        return mapsPart ? change.apply(page) : page;
+                    });
         }
         return memory;
     }
@@ -179,8 +180,8 @@ public final class Memory {
      * write, since it may have got its own copy of the page by now. So the old contents stay possible for it.
      */
     Memory writeFile(int offset, int len, UnaryOperator<Content> change) {
-        Memory withPossibleCopies =
-                withFileMappingsChanged(offset, len, page -> page.vma().shared() ? page : page.withAlternatives(valuesIfCopied(page)));
+        Memory withPossibleCopies = withFileMappingsChanged(
+                offset, len, page -> page.vma().shared() ? page : page.withAlternatives(valuesIfCopied(page)));
         return withPossibleCopies.withFile(offset, len, contents -> Sets.map(contents, change));
     }
 
@@ -191,7 +192,8 @@ public final class Memory {
 
     private Set<PageValue> privateCopies(Vma vma, PageValue value) {
         return Sets.map(
-                possibleContents(vma, value), content -> new PageValue(content, /* lazyFree= */ false, value.writeProtected()));
+                possibleContents(vma, value),
+                content -> new PageValue(content, /* lazyFree= */ false, value.writeProtected()));
     }
 
     /** Whether two states have the same processes, each with the same VMAs. */

@@ -6,11 +6,12 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 /** The {@link Rule}s of mlock, munlock and the count of locked pages ({@code mlock_fixup}). */
 final class MemoryLocks {
     /** Sets the flag first and then faults pages in, so the range is locked even if that fails. */
-    static final Rule MLOCK = new Rule(Rule.everyVma(Vma::mapped), Rule.ALWAYS, MemoryLocks::judgeMlock, MemoryLocks::lock);
+    static final Rule MLOCK =
+            new Rule(Rule.everyVma(Vma::mapped), Rule.ALWAYS, MemoryLocks::judgeMlock, MemoryLocks::lock);
 
     /** Clears {@code VM_LOCKED}. */
-    static final Rule MUNLOCK =
-            Rule.succeedingWithEffect(Rule.everyVma(Vma::mapped), Rule.changingEachPage(page -> page.with(Flag.LOCKED, false)));
+    static final Rule MUNLOCK = Rule.succeedingWithEffect(
+            Rule.everyVma(Vma::mapped), Rule.changingEachPage(page -> page.with(Flag.LOCKED, false)));
 
     /** {@code VmLck} in {@code /proc/self/status}, in pages. */
     static final Rule VMLCK = Rule.checkingObservation(Rule.ALWAYS, (memory, call, seen) -> {
@@ -33,7 +34,9 @@ final class MemoryLocks {
     /** Linux does not set {@code VM_LOCKED} on hugetlb and droppable VMAs. */
     private static Memory lock(Memory memory, Call call) {
         return memory.withEachPageChanged(
-                call.range(), page -> page.with(Flag.LOCKED, !memory.usesHugetlb() && !page.vma().has(Flag.DROPPABLE)));
+                call.range(),
+                page -> page.with(
+                        Flag.LOCKED, !memory.usesHugetlb() && !page.vma().has(Flag.DROPPABLE)));
     }
 
     /** Whether every page of the range can be faulted in, so that mlock must return 0. */

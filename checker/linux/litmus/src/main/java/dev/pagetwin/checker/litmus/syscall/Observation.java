@@ -38,17 +38,22 @@ public record Observation(long result, List<Access> pages, boolean mayFail) {
     /** The first result, fault, data byte or tag in which two observations differ; null if they agree. */
     public static @Nullable Mismatch firstDifference(Observation expected, Observation found) {
         if (expected.result() != found.result()) {
-            return new Mismatch(Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, found.result(), List.of(expected.result()));
+            return new Mismatch(
+                    Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, found.result(), List.of(expected.result()));
         }
-        for (int page = 0; page < Math.min(expected.pages().size(), found.pages().size()); page++) {
+        for (int page = 0;
+                page < Math.min(expected.pages().size(), found.pages().size());
+                page++) {
             Access expectedAccess = expected.pages().get(page);
             Access access = found.pages().get(page);
             if (expectedAccess.fault() != access.fault()) {
                 long fault = expectedAccess.fault().ordinal();
-                return new Mismatch(Kind.WRONG_FAULT, page, /* granule= */ 0, access.fault().ordinal(), List.of(fault));
+                return new Mismatch(
+                        Kind.WRONG_FAULT, page, /* granule= */ 0, access.fault().ordinal(), List.of(fault));
             }
             for (Field field : Field.values()) {
-                int granule = expectedAccess.content().firstDifferingGranule(access.content(), field, 0, Content.GRANULES);
+                int granule =
+                        expectedAccess.content().firstDifferingGranule(access.content(), field, 0, Content.GRANULES);
                 if (granule >= 0) {
                     Kind kind = field == Field.DATA ? Kind.WRONG_DATA : Kind.WRONG_TAGS;
                     long value = expectedAccess.content().get(field, granule);

@@ -45,6 +45,7 @@ final class Pins {
     }
 
     private static Memory unpin(Memory memory, Call call) {
-        return memory.withEachPageChanged(new Range(call.mm(), 0, memory.pages()), page -> page.with(Flag.PINNED, false));
+        return memory.withEachPageChanged(
+                new Range(call.mm(), 0, memory.pages()), page -> page.with(Flag.PINNED, false));
     }
 }

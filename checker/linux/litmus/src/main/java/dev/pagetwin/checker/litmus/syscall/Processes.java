@@ -12,13 +12,15 @@ final class Processes {
             .definedOnlyIf((memory, call) -> !memory.isAlive(call.get(Arg.CHILD)));
 
     /** The process and its mappings are gone. The file keeps its content. */
-    static final Rule EXIT = Rule.succeedingWithEffect(Rule.ALWAYS, (memory, call) -> memory.withProcess(call.mm(), List.of()));
+    static final Rule EXIT =
+            Rule.succeedingWithEffect(Rule.ALWAYS, (memory, call) -> memory.withProcess(call.mm(), List.of()));
 
     private Processes() {}
 
     private static Memory fork(Memory memory, Call call) {
-        List<Page> childPages =
-                memory.pagesOfProcess(call.mm()).stream().map(Processes::inherited).toList();
+        List<Page> childPages = memory.pagesOfProcess(call.mm()).stream()
+                .map(Processes::inherited)
+                .toList();
         return memory.withProcess(call.get(Arg.CHILD), childPages);
     }
 

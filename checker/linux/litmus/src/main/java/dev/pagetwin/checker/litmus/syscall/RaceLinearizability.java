@@ -38,10 +38,11 @@ final class RaceLinearizability {
     private static boolean oneOrderExplainsAllPages(Step race) {
         boolean observesNothing = race.calls().stream()
                 .noneMatch(call -> call.type().isMemoryAccess() || call.type().has(CallFlag.FILLS));
-        List<Call> visibleCalls =
-                race.racingCalls().stream().filter(call -> !call.type().isInvisibleToProcess()).toList();
-        boolean accessesOnePage =
-                visibleCalls.stream().allMatch(call -> call.type().isMemoryAccess() && nameSamePage(call, visibleCalls.get(0)));
+        List<Call> visibleCalls = race.racingCalls().stream()
+                .filter(call -> !call.type().isInvisibleToProcess())
+                .toList();
+        boolean accessesOnePage = visibleCalls.stream()
+                .allMatch(call -> call.type().isMemoryAccess() && nameSamePage(call, visibleCalls.get(0)));
         return observesNothing || accessesOnePage;
     }
 
@@ -94,7 +95,9 @@ final class RaceLinearizability {
         }
         // A page is zapped before it gets its guard marker, and reads as new in between.
         boolean isSameProcess = call.mm() == other.mm();
-        if (call.type() == CallType.GUARD_INSTALL && isSameProcess && other.type().isMemoryAccess()) {
+        if (call.type() == CallType.GUARD_INSTALL
+                && isSameProcess
+                && other.type().isMemoryAccess()) {
             return call.range().overlaps(other.range());
         }
         return mayBeRepeatedAfterPartialEffect(call) || (isSameProcess && maySeePartialMremap(call, other));
@@ -112,7 +115,9 @@ final class RaceLinearizability {
      * mmap, for example, may already have unmapped its destination.
      */
     private static boolean mayBeRepeatedAfterPartialEffect(Call call) {
-        return call.has(Arg.FAIL_NTH) && !call.type().isMemoryAccess() && !call.type().isInvisibleToProcess();
+        return call.has(Arg.FAIL_NTH)
+                && !call.type().isMemoryAccess()
+                && !call.type().isInvisibleToProcess();
     }
 
     /** An mremap moves its pages one after the other, so another call may find only some of them moved. */

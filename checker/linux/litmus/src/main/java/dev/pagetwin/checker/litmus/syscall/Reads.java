@@ -42,7 +42,8 @@ final class Reads {
      * A load through a tagged pointer, with synchronous tag checks. It is not combined with injected failures, since
      * the signal's code would then be lost.
      */
-    static final Rule CHECKED_LOAD = Rule.checkingObservation(Rule.everyVma(vma -> vma.permits(Flag.READ)), Reads::checkedLoad)
+    static final Rule CHECKED_LOAD = Rule.checkingObservation(
+                    Rule.everyVma(vma -> vma.permits(Flag.READ)), Reads::checkedLoad)
             .definedOnlyIf(Rule::hasNoInjectedFailure);
 
     private Reads() {}
@@ -58,7 +59,8 @@ final class Reads {
             Memory memory = before;
             for (int i = 0; i < call.len(); i++) {
                 if (Faults.judgeAccessTookPlace(memory, call, i, Flag.READ, seen)) {
-                    memory = judgePageRead(memory, call, i, fields, seen.pages().get(i).content());
+                    memory = judgePageRead(
+                            memory, call, i, fields, seen.pages().get(i).content());
                 }
             }
             return memory;
@@ -70,7 +72,8 @@ final class Reads {
         Range pageRange = call.range().page(i);
         Set<Content> possible = memory.possibleContents(pageRange.mm(), pageRange.va());
         Set<Content> matching = possible;
-        boolean seesTags = memory.page(pageRange).vma().has(Flag.MTE) || call.type().isByKvmGuest();
+        boolean seesTags =
+                memory.page(pageRange).vma().has(Flag.MTE) || call.type().isByKvmGuest();
         for (Field field : fields) {
             if (field == Field.TAG && !seesTags) {
                 // Without PROT_MTE every tag must read as 0. The call below checks that. Its result is dropped, because
@@ -94,7 +97,9 @@ final class Reads {
                 pageRange,
                 page -> new Page(
                         vma,
-                        Sets.filter(page.valuesAfterPossibleReclaim(), value -> Sets.any(memory.possibleContents(vma, value), matching::contains))));
+                        Sets.filter(
+                                page.valuesAfterPossibleReclaim(),
+                                value -> Sets.any(memory.possibleContents(vma, value), matching::contains))));
     }
 
     /**
@@ -106,7 +111,8 @@ final class Reads {
             throws Violation {
         int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
         // Gives the first granule in which a content differs from what was read, or a negative number if it agrees.
-        ToIntFunction<Content> firstWrongGranule = content -> content.firstDifferingGranule(seen, field, call.get(Arg.GRANULE), count);
+        ToIntFunction<Content> firstWrongGranule =
+                content -> content.firstDifferingGranule(seen, field, call.get(Arg.GRANULE), count);
         Set<Content> matching = Sets.filter(possible, content -> firstWrongGranule.applyAsInt(content) < 0);
         if (!matching.isEmpty()) {
             return matching;

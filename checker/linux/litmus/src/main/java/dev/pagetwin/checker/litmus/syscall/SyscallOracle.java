@@ -57,7 +57,8 @@ public record SyscallOracle(List<Memory> states) {
             throw violations.get(0);
         }
         if (mayOrderEachPageDifferently(step) || next.size() > MAX_STATES) {
-            return new SyscallOracle(List.of(next.stream().reduce(Memory::unionWith).orElseThrow()));
+            return new SyscallOracle(
+                    List.of(next.stream().reduce(Memory::unionWith).orElseThrow()));
         }
         return new SyscallOracle(next);
     }
@@ -69,7 +70,8 @@ public record SyscallOracle(List<Memory> states) {
      */
     private static boolean mayOrderEachPageDifferently(Step step) {
         List<Call> secondThread = step.racingCalls();
-        boolean secondIsSingleAccess = secondThread.size() == 1 && secondThread.get(0).type().isMemoryAccess();
+        boolean secondIsSingleAccess =
+                secondThread.size() == 1 && secondThread.get(0).type().isMemoryAccess();
         return step.isRace() && !step.first().type().isMemoryAccess() && !secondIsSingleAccess;
     }
 

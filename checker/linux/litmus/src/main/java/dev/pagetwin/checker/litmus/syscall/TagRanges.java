@@ -23,7 +23,8 @@ final class TagRanges {
     /** Reads or writes the tags of a range in one request. */
     static final Rule COPY = Rule.checkingObservation(Rule.ALWAYS, TagRanges::copy)
             .definedOnlyIf(Rule::hasNoCauseToFail)
-            .definedOnlyIf((memory, call) -> call.len() <= MAX_PAGES && !memory.isUnchecked() && !forcesHugetlb(memory, call))
+            .definedOnlyIf(
+                    (memory, call) -> call.len() <= MAX_PAGES && !memory.isUnchecked() && !forcesHugetlb(memory, call))
             .definedOnlyIf((memory, call) -> !call.has(Arg.CUT) || !memory.usesHugetlb())
             .definedOnlyIf((memory, call) -> basePages(memory, call) <= MAX_BASE_PAGES)
             .definedOnlyIf(Rule.everyVma(vma -> !vma.mapped() || (vma.has(Flag.READ) && !vma.hasUserfaultfd())));
@@ -51,8 +52,8 @@ final class TagRanges {
             if (access.fault() != expected) {
                 throw Violation.fault(call, i, access.fault(), expected);
             } else if (isStillCopying && writes) {
-                memory =
-                        withTagsWritten(memory, pageRange, call.withType(CallType.STG).with(Arg.GRANULE, firstGranule), i);
+                memory = withTagsWritten(
+                        memory, pageRange, call.withType(CallType.STG).with(Arg.GRANULE, firstGranule), i);
             } else if (isStillCopying) {
                 // A READ is judged on all tags of the page. A ptrace request that starts within the page is judged
                 // only on its first tag.
@@ -74,7 +75,8 @@ final class TagRanges {
     /** The state after the i-th page has got its tags, from the granule of {@code stg} to the end of the page. */
     private static Memory withTagsWritten(Memory memory, Range pageRange, Call stg, int i) {
         Call toEnd = stg.with(Arg.GRANULES, Content.GRANULES - stg.get(Arg.GRANULE));
-        return Writes.afterWrite(memory, pageRange, memory.page(pageRange).valuesAfterPossibleReclaim(), Writes.contentChange(toEnd, i));
+        return Writes.afterWrite(
+                memory, pageRange, memory.page(pageRange).valuesAfterPossibleReclaim(), Writes.contentChange(toEnd, i));
     }
 
     /** Whether the call pokes a read-only hugetlb page. Releases differ in whether a tracer may do that. */

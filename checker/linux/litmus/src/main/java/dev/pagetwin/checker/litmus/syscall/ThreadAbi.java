@@ -26,18 +26,19 @@ public final class ThreadAbi {
     private static final long POINTER_ACCEPTED = 1;
 
     /** {@code mte.state} reads one of a thread's MTE settings. */
-    static final Rule STATE =
-            expectingResult(MteStateResults::expected, MteStateResults::describe).definedOnlyIf((memory, call) -> MteStateResults.isObservable(call));
+    static final Rule STATE = expectingResult(MteStateResults::expected, MteStateResults::describe)
+            .definedOnlyIf((memory, call) -> MteStateResults.isObservable(call));
 
     /**
      * {@code mte.access} makes one access under the thread's tag check mode. Two kinds of call are left undefined. If
      * the thread allows both modes, the CPU's preferred mode decides, so the call must set that mode: we do not know
      * the machine's own setting. And {@code amid=yes} is only for accesses by the kernel.
      */
-    static final Rule ACCESS = expectingResult(MteAccessResults::expected, (call, result) -> MteAccessResults.describe(result))
+    static final Rule ACCESS = expectingResult(
+                    MteAccessResults::expected, (call, result) -> MteAccessResults.describe(result))
             .definedOnlyIf((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED))
-            .definedOnlyIf(
-                    (memory, call) -> !call.has(Arg.AMID) || call.valueText(Arg.BY).startsWith("kernel"));
+            .definedOnlyIf((memory, call) ->
+                    !call.has(Arg.AMID) || call.valueText(Arg.BY).startsWith("kernel"));
 
     /**
      * {@code mte.pointer} passes a pointer to a system call. The system call must refuse exactly if the pointer
@@ -110,7 +111,8 @@ public final class ThreadAbi {
             if (seen.result() == expected) {
                 return memory;
             }
-            String found = seen.result() < 0 ? MteAccessResults.describe(seen.result()) : describe.apply(call, seen.result());
+            String found =
+                    seen.result() < 0 ? MteAccessResults.describe(seen.result()) : describe.apply(call, seen.result());
             throw new Violation(
                     new Violation.Mismatch(
                             Violation.Kind.WRONG_RESULT,

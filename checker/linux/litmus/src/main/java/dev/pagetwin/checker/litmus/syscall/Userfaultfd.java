@@ -2,8 +2,8 @@ package dev.pagetwin.checker.litmus.syscall;
 
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Page;
-import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.PageValue;
+import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.List;
@@ -30,21 +30,22 @@ final class Userfaultfd {
             .definedOnlyIf(Rule.everyVma(vma -> !vma.has(Flag.GUARD)));
 
     /** {@code UFFDIO_UNREGISTER}: accesses to the range are no longer userfaults. */
-    static final Rule UNREGISTER =
-            Rule.succeedingWithEffect(Rule.ALWAYS, Rule.changingEachPage(Page::unregistered)).definedOnlyIf(REGISTERED);
+    static final Rule UNREGISTER = Rule.succeedingWithEffect(Rule.ALWAYS, Rule.changingEachPage(Page::unregistered))
+            .definedOnlyIf(REGISTERED);
 
     /** {@code UFFDIO_COPY}: new pages with the source's data and tags 0 ({@code mfill_atomic}). */
     static final Rule COPY = Rule.checkingObservation(
-            (memory, call) ->
-                    memory.allVmasMatch(call.range(), vma -> call.has(Arg.WP) ? vma.has(Flag.UFFD_WP) : vma.hasUserfaultfd()),
+            (memory, call) -> memory.allVmasMatch(
+                    call.range(), vma -> call.has(Arg.WP) ? vma.has(Flag.UFFD_WP) : vma.hasUserfaultfd()),
             forEachPageDone((memory, call, i) -> fill(memory, call, i, SOURCE)));
 
     /** {@code UFFDIO_ZEROPAGE}: fills missing pages with zero data and tags. */
-    static final Rule ZERO =
-            Rule.checkingObservation(REGISTERED, forEachPageDone((memory, call, i) -> fill(memory, call, i, Content.ZERO)));
+    static final Rule ZERO = Rule.checkingObservation(
+            REGISTERED, forEachPageDone((memory, call, i) -> fill(memory, call, i, Content.ZERO)));
 
     /** {@code UFFDIO_CONTINUE} only maps what the file has. */
-    static final Rule CONTINUE = Rule.checkingObservation(Rule.everyVma(vma -> vma.has(Flag.UFFD_MINOR)), Rule.ANY_RESULT);
+    static final Rule CONTINUE =
+            Rule.checkingObservation(Rule.everyVma(vma -> vma.has(Flag.UFFD_MINOR)), Rule.ANY_RESULT);
 
     /** {@code UFFDIO_MOVE}: data and tags move, write protection does not ({@code move_pages_pte}). */
     static final Rule MOVE = Rule.checkingObservation(Userfaultfd::movable, forEachPageDone(Userfaultfd::move));
@@ -83,8 +84,9 @@ final class Userfaultfd {
         String mode = call.valueText(Arg.MODE);
         return memory.withEachPageChanged(call.range(), page -> {
             // Without the wp mode, the page may or may not lose its write protection.
-            Page after =
-                    mode.contains("wp") ? page : page.withAlternatives(page.unregistered().values());
+            Page after = mode.contains("wp")
+                    ? page
+                    : page.withAlternatives(page.unregistered().values());
             return after.with(Flag.UFFD_MISSING, mode.contains("missing"))
                     .with(Flag.UFFD_WP, mode.contains("wp"))
                     .with(Flag.UFFD_MINOR, mode.contains("minor"));
@@ -110,8 +112,10 @@ final class Userfaultfd {
         Range from = call.range().page(i);
         Range to = call.destination().page(i);
         requireEmpty(memory, to, i);
-        Set<PageValue> moved = Sets.map(memory.page(from).values(), value -> value.withWriteProtection(/* on= */ false));
-        return memory.withEachPageChanged(to, page -> new Page(page.vma(), moved)).withEachPageChanged(from, page -> Page.fresh(page.vma()));
+        Set<PageValue> moved =
+                Sets.map(memory.page(from).values(), value -> value.withWriteProtection(/* on= */ false));
+        return memory.withEachPageChanged(to, page -> new Page(page.vma(), moved))
+                .withEachPageChanged(from, page -> Page.fresh(page.vma()));
     }
 
     /**

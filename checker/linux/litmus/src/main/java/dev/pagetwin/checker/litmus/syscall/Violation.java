@@ -50,9 +50,9 @@ public final class Violation extends Exception {
 
     static Violation fault(Call call, int page, Observation.Fault found, Observation.Fault expected) {
         return new Violation(
-                new Mismatch(Kind.WRONG_FAULT, page, /* granule= */ 0, found.ordinal(), List.of((long) expected.ordinal())),
-                "page " + (call.firstPage() + page) + ": got " + text(found) + ", expected "
-                        + text(expected));
+                new Mismatch(
+                        Kind.WRONG_FAULT, page, /* granule= */ 0, found.ordinal(), List.of((long) expected.ordinal())),
+                "page " + (call.firstPage() + page) + ": got " + text(found) + ", expected " + text(expected));
     }
 
     public static String text(Observation.Fault fault) {

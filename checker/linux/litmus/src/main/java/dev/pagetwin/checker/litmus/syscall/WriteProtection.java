@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.litmus.syscall;
 
 import dev.pagetwin.checker.litmus.syscall.page.Page;
-import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.PageValue;
+import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.List;
@@ -24,8 +24,8 @@ final class WriteProtection {
     /** {@code UFFDIO_WRITEPROTECT} ({@code mwriteprotect_range}). By default it skips empty anonymous PTEs. */
     static final Rule PROTECT = Rule.succeedingWithEffect(
             REGISTERED,
-            (memory, call) ->
-                    memory.withEachPageChanged(call.range(), page -> protect(page, call.has(Arg.WP), skipsEmpty(memory, page))));
+            (memory, call) -> memory.withEachPageChanged(
+                    call.range(), page -> protect(page, call.has(Arg.WP), skipsEmpty(memory, page))));
 
     /**
      * {@code PM_SCAN_WP_MATCHING}, which protects the written pages again and returns their number. Kernel releases
@@ -42,7 +42,8 @@ final class WriteProtection {
      * Counts the pages with pagemap's uffd-wp bit. The count can reveal whether pages of zeros had PTEs when they were
      * protected, and so whether the protection took effect.
      */
-    static final Rule COUNT = Rule.checkingObservation(REGISTERED, WriteProtection::judgeCount).definedOnlyIf(Rule::hasNoInjectedFailure);
+    static final Rule COUNT =
+            Rule.checkingObservation(REGISTERED, WriteProtection::judgeCount).definedOnlyIf(Rule::hasNoInjectedFailure);
 
     private WriteProtection() {}
 
@@ -64,7 +65,10 @@ final class WriteProtection {
             return memory;
         }
         return memory.withEachPageChanged(
-                call.range(), page -> mayFaultForWrite(call, page.vma()) ? page.withAlternatives(valuesAllowingWrite(memory, page)) : page);
+                call.range(),
+                page -> mayFaultForWrite(call, page.vma())
+                        ? page.withAlternatives(valuesAllowingWrite(memory, page))
+                        : page);
     }
 
     private static boolean mayFaultForWrite(Call call, Vma vma) {
@@ -88,8 +92,10 @@ final class WriteProtection {
      * Sets or clears the protection. If empty PTEs are skipped and the page may have one, it may also stay unprotected.
      */
     private static Page protect(Page page, boolean on, boolean skipsEmpty) {
-        Page changed = page.withAlternatives(page.valuesAfterPossibleReclaim()).map(value -> value.withWriteProtection(on));
-        boolean mayBeEmpty = Sets.any(page.valuesAfterPossibleReclaim(), value -> !value.writeProtected() && value.hasNoPrivateData());
+        Page changed =
+                page.withAlternatives(page.valuesAfterPossibleReclaim()).map(value -> value.withWriteProtection(on));
+        boolean mayBeEmpty = Sets.any(
+                page.valuesAfterPossibleReclaim(), value -> !value.writeProtected() && value.hasNoPrivateData());
         return skipsEmpty && mayBeEmpty ? changed.withAlternatives(Set.of(PageValue.fresh(page.vma()))) : changed;
     }
 
@@ -116,7 +122,8 @@ final class WriteProtection {
         }
         boolean allProtected = found == max;
         return memory.withEachPageChanged(call.range(), page -> {
-            Set<PageValue> remaining = Sets.filter(page.valuesAfterPossibleReclaim(), value -> value.writeProtected() == allProtected);
+            Set<PageValue> remaining =
+                    Sets.filter(page.valuesAfterPossibleReclaim(), value -> value.writeProtected() == allProtected);
             return remaining.isEmpty() ? page : new Page(page.vma(), remaining);
         });
     }
@@ -143,8 +150,9 @@ final class WriteProtection {
 
     private static long pagesThatMayBe(boolean writeProtected, Memory memory, Range range) {
         return IntStream.range(0, range.len())
-                .filter(i ->
-                        Sets.any(memory.page(range.page(i)).valuesAfterPossibleReclaim(), value -> value.writeProtected() == writeProtected))
+                .filter(i -> Sets.any(
+                        memory.page(range.page(i)).valuesAfterPossibleReclaim(),
+                        value -> value.writeProtected() == writeProtected))
                 .count();
     }
 }

@@ -4,8 +4,8 @@ import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import dev.pagetwin.checker.litmus.syscall.page.Page;
-import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.PageValue;
+import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.Set;
@@ -24,7 +24,8 @@ final class Writes {
     static final Rule MEM_WRITE = STORE.definedOnlyIf(Rule.everyVma(vma -> vma.permits(Flag.WRITE)));
 
     /** An {@code O_DIRECT} read from disk. The device writes all data of the page, and no tag. */
-    static final Rule DIRECT_READ = STORE.definedOnlyIf(Rule::hasNoInjectedFailure).definedOnlyIf(Rule::isNotHugetlb);
+    static final Rule DIRECT_READ =
+            STORE.definedOnlyIf(Rule::hasNoInjectedFailure).definedOnlyIf(Rule::isNotHugetlb);
 
     /** Tag store instructions. Programs make none in a VMA without {@code PROT_MTE}. */
     static final Rule STG = STORE.definedOnlyIf(Rule.everyVma(vma -> !vma.mapped() || vma.has(Flag.MTE)));
@@ -60,7 +61,8 @@ final class Writes {
     static Memory afterWrite(Memory memory, Range pageRange, Set<PageValue> values, UnaryOperator<Content> change) {
         Vma vma = memory.page(pageRange).vma();
         if (vma.shared()) {
-            return memory.withPages(pageRange, i -> new Page(vma, values)).writeFile(vma.offset(), /* len= */ 1, change);
+            return memory.withPages(pageRange, i -> new Page(vma, values))
+                    .writeFile(vma.offset(), /* len= */ 1, change);
         }
         Set<Content> contents = Sets.flatMap(values, value -> memory.possibleContents(vma, value));
         return memory.withPages(

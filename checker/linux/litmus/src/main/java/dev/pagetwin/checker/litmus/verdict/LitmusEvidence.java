@@ -99,7 +99,8 @@ public sealed interface LitmusEvidence {
                 return Optional.of("interrupted");
             }
             if (table.countCasesWithoutOutcome() > 0) {
-                return Optional.of("no outcome for " + Phrases.count(table.countCasesWithoutOutcome(), "case") + " of " + test());
+                return Optional.of(
+                        "no outcome for " + Phrases.count(table.countCasesWithoutOutcome(), "case") + " of " + test());
             }
             return messageOfFirstClaim(claim -> claim.isInconclusive() && !claim.isBeyondModel());
         }
@@ -109,7 +110,8 @@ public sealed interface LitmusEvidence {
          * empty.
          */
         Optional<String> whyBeyondModel() {
-            return messageOfFirstClaim(TestResult::isBeyondModel).or(() -> Optional.ofNullable(limits.whyRunsWereLeftOut));
+            return messageOfFirstClaim(TestResult::isBeyondModel)
+                    .or(() -> Optional.ofNullable(limits.whyRunsWereLeftOut));
         }
 
         private Optional<String> messageOfFirstClaim(Predicate<TestResult> chosen) {
@@ -149,7 +151,8 @@ public sealed interface LitmusEvidence {
         }
 
         private String counts() {
-            return Phrases.count(table.firstProgramOfEachOutcome().size(), "outcome") + " in " + Phrases.count(runs, "run") + " of "
+            return Phrases.count(table.firstProgramOfEachOutcome().size(), "outcome") + " in "
+                    + Phrases.count(runs, "run") + " of "
                     + Phrases.count(table.test().cases().size(), "case");
         }
 

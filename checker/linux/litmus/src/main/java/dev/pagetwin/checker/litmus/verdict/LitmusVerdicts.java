@@ -57,7 +57,10 @@ public final class LitmusVerdicts {
                             Outcomes::isSkippedForMissingFact)
                     .then(SKIP, "A kernel may answer it."),
             otherwise(Outcomes.class).then(PASS, "No run has failed, and the claims hold."),
-            when(JointOutcomes.class, "a column fails", joint -> joint.firstFailure().isPresent())
+            when(
+                            JointOutcomes.class,
+                            "a column fails",
+                            joint -> joint.firstFailure().isPresent())
                     .then(FAIL, "The table and its column count as one failure."),
             when(
                             JointOutcomes.class,

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.litmus.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -118,8 +118,8 @@ class ModelLimitTest {
 
     @Test
     void eachLimitHasAReasonAndNamesKnownFactsAndReleases() {
-        List<String> facts =
-                new ArrayList<>(RunOutcome.factNamesShownBy(Call.of(CallType.OBSERVE).with(Arg.VIEW, "each")));
+        List<String> facts = new ArrayList<>(
+                RunOutcome.factNamesShownBy(Call.of(CallType.OBSERVE).with(Arg.VIEW, "each")));
         facts.addAll(List.of("data", "tag"));
         for (ModelLimit limit : ModelLimit.ALL) {
             assertThat(limit.reason()).isNotEmpty();

@@ -103,7 +103,12 @@ record Refinement(Machine machine, SyscallOracle oracle, List<Call> pending) {
     private static SyscallOracle judge(SyscallOracle oracle, Call call, Content read) throws Violation {
         // The machine's pins and ptrace reads are more general: several pins at once, and any protection.
         return switch (call.type()) {
-            case DMA -> accept(unprotected(oracle, call.withType(CallType.PIN), read), read, call, call.withType(CallType.UNPIN));
+            case DMA ->
+                accept(
+                        unprotected(oracle, call.withType(CallType.PIN), read),
+                        read,
+                        call,
+                        call.withType(CallType.UNPIN));
             case PTRACE_PEEK -> unprotected(oracle, call, read);
             default -> accept(oracle, read, call);
         };

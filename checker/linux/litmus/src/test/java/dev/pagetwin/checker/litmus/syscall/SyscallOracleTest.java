@@ -354,7 +354,10 @@ class SyscallOracleTest {
     @ParameterizedTest
     @CsvSource({"handler=fill", "pool=tight"})
     void someSettingsNeedAnUncheckedProgram(String setting) throws Violation {
-        assertThat(program("setup " + setting + "; mmap").withoutUndefinedCalls().calls()).isEmpty();
+        assertThat(program("setup " + setting + "; mmap")
+                        .withoutUndefinedCalls()
+                        .calls())
+                .isEmpty();
         judge("setup unchecked=yes " + setting + "; mmap");
     }
 

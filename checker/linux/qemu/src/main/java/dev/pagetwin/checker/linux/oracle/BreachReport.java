@@ -52,7 +52,8 @@ public final class BreachReport {
      * Matches the three lines of an event in a finished report, for {@link #events}. The groups are its description,
      * the page table entry and the TLB's contents.
      */
-    private static final Pattern EVENT = Pattern.compile("(?m)^\\d+\\. (.*)\n" + TABLE_LABEL + "(.*)\n" + TLB_LABEL + "(.*)");
+    private static final Pattern EVENT =
+            Pattern.compile("(?m)^\\d+\\. (.*)\n" + TABLE_LABEL + "(.*)\n" + TLB_LABEL + "(.*)");
 
     /**
      * One event of a report, and the state after it.
@@ -191,7 +192,11 @@ public final class BreachReport {
             // A second store has come too early. The old translation can still be in a TLB only if a flush has fallen
             // short.
             Descriptor staleEntry = shortfall == null ? null : store.was();
-            addEvent(second, phrases.describeStore(second, breach.rule()), describeEntry(second.now()), describeTlb(staleEntry, second.now()));
+            addEvent(
+                    second,
+                    phrases.describeStore(second, breach.rule()),
+                    describeEntry(second.now()),
+                    describeTlb(staleEntry, second.now()));
         } else if (breach.rule() != MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
             // The tags are written only after the frame is mapped. For BARRIER_AFTER_TAGS they are written before the
             // store, and addEventBeforeStore() has added that event.

@@ -286,8 +286,8 @@ final class CallJudge {
         if (wasKilled && (program.uses(Arg.LIMIT) || trace.console().contains("Out of memory"))) {
             return abandoned("the OOM killer ended a process");
         }
-        return failed(
-                Failure.of(Failure.Kind.PROCESS_DIED, nextCallNumber(), "a process " + Signals.ending(trace.waitStatus())));
+        return failed(Failure.of(
+                Failure.Kind.PROCESS_DIED, nextCallNumber(), "a process " + Signals.ending(trace.waitStatus())));
     }
 
     private Outcome failed(Failure failure) {

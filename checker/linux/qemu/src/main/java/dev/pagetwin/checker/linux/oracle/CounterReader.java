@@ -73,7 +73,8 @@ final class CounterReader {
         Trace trace = runner.vm().read(path);
         trace.addCoverageTo(runner.coverage());
         errors.addAll(trace.errors());
-        Failure found = Crashes.find(trace, Failure.NO_CALL, stack -> runner.symbols().stack(stack));
+        Failure found =
+                Crashes.find(trace, Failure.NO_CALL, stack -> runner.symbols().stack(stack));
         crash = found == null ? null : found.whileReading(path);
         return trace.text();
     }

@@ -22,7 +22,13 @@ record Leaks(List<Failure> reported, List<Failure> implied) {
         drift.forEach((counter, amount) -> {
             String message = counter.describe(amount, vm.pageSize());
             Failure failure = new Failure(
-                    Failure.Kind.LEAK, counter.name(), Failure.NO_CALL, message, /* detail= */ "", /* mismatch= */ null, amount);
+                    Failure.Kind.LEAK,
+                    counter.name(),
+                    Failure.NO_CALL,
+                    message,
+                    /* detail= */ "",
+                    /* mismatch= */ null,
+                    amount);
             if (counter.isPrimary()) {
                 reported.add(failure);
             } else if (!Usage.isReclaimable(vm, counter)) {

@@ -23,7 +23,8 @@ public final class LinuxCounterexamples {
     public static List<Path> withThoseOfModel() {
         SortedMap<String, Path> byName = new TreeMap<>();
         for (Path top : List.of(Counterexamples.directory(), directory())) {
-            CexFiles.listFilesBelow(top).forEach(file -> byName.put(top.relativize(file).toString(), file));
+            CexFiles.listFilesBelow(top)
+                    .forEach(file -> byName.put(top.relativize(file).toString(), file));
         }
         return List.copyOf(byName.values());
     }

@@ -31,7 +31,8 @@ public record Outcome(
         Monitoring monitoring,
         List<Failure> impliedLeaks) {
     /** Creates an outcome without the results of monitors. */
-    public Outcome(Program program, Trace trace, int judgedCalls, List<Failure> failures, @Nullable String whyAbandoned) {
+    public Outcome(
+            Program program, Trace trace, int judgedCalls, List<Failure> failures, @Nullable String whyAbandoned) {
         this(program, trace, judgedCalls, failures, whyAbandoned, Monitoring.NONE, /* impliedLeaks= */ List.of());
     }
 

@@ -79,8 +79,8 @@ public final class PagingRules {
     public static boolean mustReclaimAll(Program program, Memory memory) {
         List<Call> calls = Stream.concat(Stream.of(program.setup()), program.calls().stream())
                 .toList();
-        boolean mayLackSwap =
-                calls.stream().anyMatch(call -> call.has(Arg.SWAP) && SMALL_SWAP_DEVICES.contains(call.valueText(Arg.SWAP)));
+        boolean mayLackSwap = calls.stream()
+                .anyMatch(call -> call.has(Arg.SWAP) && SMALL_SWAP_DEVICES.contains(call.valueText(Arg.SWAP)));
         boolean mayPin = calls.stream().anyMatch(call -> PINNING_CALLS.contains(call.type()));
         return !mayLackSwap && !mayPin && !program.uses(Arg.FILE) && !hasLockedVma(memory);
     }

@@ -131,7 +131,8 @@ public final class ProgramMonitor {
         if (checksLeaks && hasPassedSoFar()) {
             checked += "; " + findLeaks(usageAtBoot);
         }
-        return new Execution(firstOutput, firstLog, waitStatus, failures, exceededLimit, checked, mmuRules.rulesForReview());
+        return new Execution(
+                firstOutput, firstLog, waitStatus, failures, exceededLimit, checked, mmuRules.rulesForReview());
     }
 
     /**

@@ -139,7 +139,8 @@ public final class Regression {
      * not compared. A difference is also ignored if the base has read stale memory, since then the base is wrong.
      */
     public static @Nullable Failure findBetween(Outcome base, Outcome patched) {
-        Violation violation = Compatibility.regression(patched.program(), comparableObservations(base), comparableObservations(patched));
+        Violation violation = Compatibility.regression(
+                patched.program(), comparableObservations(base), comparableObservations(patched));
         if (violation == null) {
             // The other two kinds of regression count only if the program completes on the base.
             if (!base.isCompleted()) {
@@ -183,8 +184,7 @@ public final class Regression {
                 Errno.text(mismatch.found()) + " from " + call.type().text();
             case WRONG_DATA, LOST_DATA -> "other data";
             case WRONG_TAGS, LOST_TAGS -> "other tags";
-            case WRONG_FAULT ->
-                titleOfWrongFault(Fault.values()[(int) mismatch.found()]);
+            case WRONG_FAULT -> titleOfWrongFault(Fault.values()[(int) mismatch.found()]);
         };
     }
 

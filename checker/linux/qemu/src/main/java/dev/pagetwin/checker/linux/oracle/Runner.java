@@ -122,7 +122,8 @@ public final class Runner implements AutoCloseable {
         if (outcome.hasCrashed()) {
             return outcome;
         }
-        CounterReading drift = leakDetector(programs).driftAfterFirstRound(readings, /* needsConfirmation= */ counter -> true);
+        CounterReading drift =
+                leakDetector(programs).driftAfterFirstRound(readings, /* needsConfirmation= */ counter -> true);
         Failure crash = drift.crash();
         if (crash != null) {
             // The kernel has crashed during the leak check, so no call of the first run is to blame.

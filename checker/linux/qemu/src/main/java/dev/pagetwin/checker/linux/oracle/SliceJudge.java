@@ -70,7 +70,10 @@ final class SliceJudge {
         }
         // The lambda turns the addresses of a stack into function names.
         Failure crash = Crashes.find(
-                slice, unsearchedConsole, Failure.NO_CALL, stack -> runner.symbols().stack(stack));
+                slice,
+                unsearchedConsole,
+                Failure.NO_CALL,
+                stack -> runner.symbols().stack(stack));
         if (crash == null && log.length() < ProgramMonitor.MAX_OUTPUT) {
             log.append(unsearchedConsole);
         }

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
 import dev.pagetwin.checker.linux.guest.vm.Layout.Part;
-import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.Monitors;

@@ -63,8 +63,8 @@ final class TraceJudge {
     private static int callToBlameForCrash(Program program, Outcome outcome) {
         Trace.End end = outcome.trace().end();
         boolean hasKernelStopped = end == Trace.End.STALLED || end == Trace.End.PANICKED;
-        boolean isCutShort =
-                outcome.failure() == null && outcome.judgedCalls() < program.calls().size();
+        boolean isCutShort = outcome.failure() == null
+                && outcome.judgedCalls() < program.calls().size();
         return hasKernelStopped && isCutShort ? outcome.judgedCalls() + 1 : Failure.NO_CALL;
     }
 

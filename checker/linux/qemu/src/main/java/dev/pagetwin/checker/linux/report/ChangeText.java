@@ -49,7 +49,8 @@ public final class ChangeText {
                 change.transitions().stream().map(Transition::after).collect(Collectors.toSet());
         // The transitions that continue from one of these states, and whose effect the search has checked.
         List<Transition> later = transitions.stream()
-                .filter(transition -> transition.wasEffectChecked() && callsSince(statesWithChange, transition.after()) > 0)
+                .filter(transition ->
+                        transition.wasEffectChecked() && callsSince(statesWithChange, transition.after()) > 0)
                 .toList();
         if (later.isEmpty()) {
             return "not followed by further calls";

@@ -33,7 +33,8 @@ public final class CounterNotes {
     /** Notes the calls for which the executor did not simply make one system call. */
     private static void describeDetours(KernelSummary summary, Statistics counters) {
         counters.group(CounterGroup.DETOUR)
-                .forEach((note, calls) -> summary.detailNote(Topic.GUEST, "in " + Phrases.count(calls, "call") + ", " + note));
+                .forEach((note, calls) ->
+                        summary.detailNote(Topic.GUEST, "in " + Phrases.count(calls, "call") + ", " + note));
     }
 
     private static void describeErrors(KernelSummary summary, List<String> errors) {
@@ -49,7 +50,8 @@ public final class CounterNotes {
      */
     private static void describePromises(KernelSummary summary, Statistics counters) {
         if (counters.sum(CounterGroup.PROMISE) + counters.sum(CounterGroup.BROKEN_PROMISE) > 0) {
-            Promise.ALL.forEach(promise -> summary.detailNote(Topic.PROMISES, promise.name() + ": " + statusOf(promise, counters)));
+            Promise.ALL.forEach(
+                    promise -> summary.detailNote(Topic.PROMISES, promise.name() + ": " + statusOf(promise, counters)));
         }
     }
 

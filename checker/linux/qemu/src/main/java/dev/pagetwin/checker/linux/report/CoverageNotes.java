@@ -28,7 +28,8 @@ public final class CoverageNotes {
      *
      * @param gate the coverage that {@code --fail-under} demands
      */
-    public static List<TestResult> addCoverage(KernelSummary summary, List<TestResult> results, CoverageReport measured, CoverageGate gate, Stop stop) {
+    public static List<TestResult> addCoverage(
+            KernelSummary summary, List<TestResult> results, CoverageReport measured, CoverageGate gate, Stop stop) {
         if (summary.hasEndedAtBoot()) {
             summary.setCoverage(withoutGaps(measured));
             summary.note(Topic.COVERAGE, "unknown, since the run ended at boot");
@@ -58,7 +59,8 @@ public final class CoverageNotes {
      * <p>The terminal shows the gaps only if the run passes. If a test has failed, the search has ended early, so the
      * gaps mean nothing. If the coverage is too low, the failing result of the coverage check already lists the gaps.
      */
-    private static void describeUntestedLines(KernelSummary summary, CoverageReport report, boolean passes, boolean interrupted) {
+    private static void describeUntestedLines(
+            KernelSummary summary, CoverageReport report, boolean passes, boolean interrupted) {
         boolean passesInFull = passes && !interrupted;
         if (passesInFull && !report.gaps().isEmpty() && report.count(Status.RAN) == 0) {
             summary.addCaveat("the patch is untested");

@@ -109,7 +109,9 @@ final class DiffListing {
     /** A line of a file, after its coverage label, its number and its sign in the diff. */
     private static DiffRow row(String cssClass, String label, int line, String sign, List<String> file) {
         return new DiffRow(
-                cssClass, /* anchor= */ "", "%-9s %5d %s%s".formatted(label, line, sign, expandTabs(file.get(line - 1))));
+                cssClass,
+                /* anchor= */ "",
+                "%-9s %5d %s%s".formatted(label, line, sign, expandTabs(file.get(line - 1))));
     }
 
     static String anchor(HunkCoverage hunk) {

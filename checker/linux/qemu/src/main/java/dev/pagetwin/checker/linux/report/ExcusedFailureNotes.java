@@ -50,7 +50,8 @@ public final class ExcusedFailureNotes {
     /** Names the failures of the base on programs that the patched kernel passes. */
     public static void reportFixes(KernelSummary summary, List<Finding> findings) {
         // Redaction.name() gives the signature of a failure, or only its title if it may be a security bug.
-        List<String> names = findings.stream().map(Redaction::publishableName).distinct().toList();
+        List<String> names =
+                findings.stream().map(Redaction::publishableName).distinct().toList();
         names.forEach(name -> summary.add(new FixedFailure(name)));
         names.forEach(name -> summary.note(Topic.FIXED, name));
     }

@@ -22,7 +22,8 @@ public final class GuestLimitNotes {
 
     /** Names the kernel, and the limits of its page size. */
     public static void nameKernel(KernelSummary summary, Capabilities kernel) {
-        summary.note(Topic.KERNEL, "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
+        summary.note(
+                Topic.KERNEL, "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
         if (kernel.pageSize() > THP_SWAP_PAGE_SIZE) {
             summary.backgroundNote(
                     Topic.SKIPPED,
@@ -45,7 +46,8 @@ public final class GuestLimitNotes {
         Map<String, List<String>> byReason = new LinkedHashMap<>();
         skips.forEach(skip -> byReason.computeIfAbsent(skip.message(), unused -> new ArrayList<>())
                 .add(skip.test()));
-        byReason.forEach((reason, names) -> summary.backgroundNote(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
+        byReason.forEach(
+                (reason, names) -> summary.backgroundNote(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
     }
 
     /** Notes which checks of the TLB rules and of the page invariants cannot be made on this guest. */
@@ -74,6 +76,7 @@ public final class GuestLimitNotes {
                 .collect(Collectors.joining(" and "))
                 .replace('_', ' ');
         String firstMissingName = layout.missing(unreadable.get(0)).get(0);
-        summary.note(Topic.SKIPPED, "the invariants of " + parts + ": found no " + firstMissingName + " in this kernel");
+        summary.note(
+                Topic.SKIPPED, "the invariants of " + parts + ": found no " + firstMissingName + " in this kernel");
     }
 }

@@ -94,7 +94,9 @@ public record KernelReport(
         return new KernelReport(
                 patchTitle,
                 tests.stream().map(explain).toList(),
-                behaviourChanges == null ? null : changesOrEmpty().stream().map(explain).toList(),
+                behaviourChanges == null
+                        ? null
+                        : changesOrEmpty().stream().map(explain).toList(),
                 caveats,
                 coverage,
                 search,
@@ -148,13 +150,22 @@ public record KernelReport(
     public RunResult resultWithMajorNotes() {
         List<Note> majorNotes = notes.stream().filter(Note::isInBriefForm).toList();
         KernelReport shortened = new KernelReport(
-                patchTitle, tests, behaviourChanges, caveats, coverage, /* search= */ null, majorNotes, counters, passMessage);
+                patchTitle,
+                tests,
+                behaviourChanges,
+                caveats,
+                coverage,
+                /* search= */ null,
+                majorNotes,
+                counters,
+                passMessage);
         return shortened.resultWithAllNotes();
     }
 
     /** The result of the command, with these lines as its summary. */
     private RunResult toResult(List<String> lines) {
-        return new RunResult(tests, lines, KernelConclusion.of(this), json(), this::html, /* hasCompleteReport= */ true);
+        return new RunResult(
+                tests, lines, KernelConclusion.of(this), json(), this::html, /* hasCompleteReport= */ true);
     }
 
     Verdict verdict() {
@@ -166,7 +177,9 @@ public record KernelReport(
     }
 
     private List<TestResult> failedAndInconclusiveTests() {
-        return Stream.concat(tests.stream().filter(TestResult::isNewFailure), tests.stream().filter(TestResult::isInconclusive))
+        return Stream.concat(
+                        tests.stream().filter(TestResult::isNewFailure),
+                        tests.stream().filter(TestResult::isInconclusive))
                 .toList();
     }
 

@@ -60,16 +60,19 @@ public record LitmusReport(
         Sweep base = table.base();
         if (base != null) {
             base.unknownFacts().forEach(text -> lines.add("on the base, " + text));
-            lines.addAll(base.results().indirectResultsThatDifferFrom(table.tested().results()));
+            lines.addAll(
+                    base.results().indirectResultsThatDifferFrom(table.tested().results()));
         }
         if (base != null && table.countUncomparedCases() > 0) {
             base.results().describeRunsWithoutOutcome().forEach(text -> lines.add("on the base, " + text));
-            lines.add(Phrases.count(table.countUncomparedCases(), "case") + " not compared with the base: a run has no outcome,"
+            lines.add(Phrases.count(table.countUncomparedCases(), "case")
+                    + " not compared with the base: a run has no outcome,"
                     + " a delay or fail-nth is fixed, or what differs depends on the start time");
         }
         if (coverage != null) {
-            String functionsRun =
-                    coverage.measureLinesOnly(table.tested().results().ranByCalls()).functionsThatRan();
+            String functionsRun = coverage.measureLinesOnly(
+                            table.tested().results().ranByCalls())
+                    .functionsThatRan();
             if (!functionsRun.isEmpty()) {
                 lines.add("the calls ran " + functionsRun);
             } else if (finished) {

@@ -91,8 +91,10 @@ public final class Matrix {
     private StateJson row(State state, List<Transition> transitions) {
         Program program = transitions.get(0).program();
         // A transition's program builds the state, and then makes one more call. Drop that call.
-        List<String> path =
-                program.firstCalls(program.calls().size() - 1).toString().lines().toList();
+        List<String> path = program.firstCalls(program.calls().size() - 1)
+                .toString()
+                .lines()
+                .toList();
         List<Integer> cells = new ArrayList<>();
         for (Transition transition : transitions) {
             cells.add(textIndex(transition.call().toString()));

@@ -41,7 +41,8 @@ final class MonitorNotes {
         }
         counters.group(CounterGroup.EXEMPTION)
                 .forEach((name, count) -> noteCount(summary, Topic.EXEMPTED, count, name));
-        PageTables.CHECKED_RULES.forEach(name -> noteCount(summary, Topic.MONITORS, invariants.getOrDefault(name, 0L), name));
+        PageTables.CHECKED_RULES.forEach(
+                name -> noteCount(summary, Topic.MONITORS, invariants.getOrDefault(name, 0L), name));
         if (counters.get(Counter.STATES) > 0) {
             String format = "%,d read; left out: %,d not at rest, and those with two CPUs";
             long busy = counters.get(Counter.BUSY_STATES);

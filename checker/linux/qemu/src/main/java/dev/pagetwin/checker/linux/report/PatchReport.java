@@ -80,7 +80,8 @@ public record PatchReport(Series series, RunContext context) {
         // patchesThatRan() numbers the patches from 1, and index() from 0.
         Predicate<HunkCoverage> isOfCulprit =
                 hunk -> hunk.patchesThatRan(series).contains(culprit.index() + 1);
-        return withLikeliestLine(withAddedDetail(test, blame), cex.finding().failure().title(), ran.suspect(), isOfCulprit);
+        return withLikeliestLine(
+                withAddedDetail(test, blame), cex.finding().failure().title(), ran.suspect(), isOfCulprit);
     }
 
     private static List<String> codeLines(String where, CoverageReport ran) {
@@ -136,7 +137,8 @@ public record PatchReport(Series series, RunContext context) {
      *
      * @param rule the kind of failure, for reports that group locations by it
      */
-    public static TestResult withLikeliestLine(TestResult test, String rule, CoverageReport ran, Predicate<HunkCoverage> isOfBlamedPatch) {
+    public static TestResult withLikeliestLine(
+            TestResult test, String rule, CoverageReport ran, Predicate<HunkCoverage> isOfBlamedPatch) {
         Comparator<HunkCoverage> byLikelihood = Comparator.comparing((HunkCoverage hunk) -> hunk.count(Status.RAN) > 0)
                 .thenComparing(hunk -> hunk.count(Status.FOLDED) > 0)
                 .thenComparing(hunk -> !hunk.lines().isEmpty())

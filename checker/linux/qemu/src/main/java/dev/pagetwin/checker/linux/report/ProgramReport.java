@@ -81,7 +81,10 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
     }
 
     private boolean hasLongOutput() {
-        return Math.max(outputLines(judgement.run()).size(), differingOutputOfBase().size()) > OUTPUT_LINES_SHOWN;
+        return Math.max(
+                        outputLines(judgement.run()).size(),
+                        differingOutputOfBase().size())
+                > OUTPUT_LINES_SHOWN;
     }
 
     /** How the program ended on the base, and its output there if that differs. */
@@ -152,7 +155,8 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
     }
 
     private static boolean tellsOfFailure(String line) {
-        return FAILURE_WORDS.matcher(line).find() && !SUCCESS_WORDS.matcher(line).find();
+        return FAILURE_WORDS.matcher(line).find()
+                && !SUCCESS_WORDS.matcher(line).find();
     }
 
     /** A note if a kernel with this config gives a program less address space than distributions do. */

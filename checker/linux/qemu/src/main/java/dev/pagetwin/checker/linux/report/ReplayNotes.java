@@ -35,7 +35,7 @@ public final class ReplayNotes {
                         .add(Directories.name(Path.of(result.name())));
             }
         }
-        skippedByReason.forEach((reason, names) ->
-                summary.detailNote(Topic.REPLAYED, "SKIP " + names.size() + " (" + reason + "): " + String.join(", ", names)));
+        skippedByReason.forEach((reason, names) -> summary.detailNote(
+                Topic.REPLAYED, "SKIP " + names.size() + " (" + reason + "): " + String.join(", ", names)));
     }
 }

@@ -86,7 +86,8 @@ public record SearchReport(
         } else if (corpus.kernels().hasBase()) {
             transitionNotes.describeUnreportedDifferences(confirmedDifferences);
         }
-        summary.addSearch(describeSearch(transitions, stateCount, changes), corpus.total().statistics());
+        summary.addSearch(
+                describeSearch(transitions, stateCount, changes), corpus.total().statistics());
     }
 
     private KernelReport.SearchDescription describeSearch(
@@ -166,7 +167,8 @@ public record SearchReport(
         if (differingStates.chainCount() > 0) {
             summary.note(
                     Topic.FOLLOWED,
-                    Phrases.count(differingStates.followedCount(), "state") + " that seemed to differ from the base, by "
+                    Phrases.count(differingStates.followedCount(), "state")
+                            + " that seemed to differ from the base, by "
                             + ChangeText.describeChains(differingStates.chainCount(), differingStates.longestChain()));
         }
     }

@@ -40,7 +40,8 @@ final class TransitionNotes {
         summary.note(
                 Topic.TESTED,
                 Phrases.count(patchTransitions.size(), "transition") + " ran the patch, on "
-                        + Phrases.count(paths, "path") + "; " + withCommas(countWithResult(patchTransitions, Result.COMPARED))
+                        + Phrases.count(paths, "path") + "; "
+                        + withCommas(countWithResult(patchTransitions, Result.COMPARED))
                         + " compared in full");
         noteLeftOut(summary, paths - comparedPaths, "paths that were not compared with the base");
 
@@ -75,7 +76,8 @@ final class TransitionNotes {
             String knownBugs = corpus.kernels().hasBase() ? "bugs of the base" : "known bugs";
             String whose = areAllFailuresKnown ? knownBugs : "the failures above";
             summary.backgroundNote(
-                    areAllFailuresKnown ? Topic.KNOWN : Topic.FAILED, whose + " ended " + Phrases.count(failed, "transition"));
+                    areAllFailuresKnown ? Topic.KNOWN : Topic.FAILED,
+                    whose + " ended " + Phrases.count(failed, "transition"));
         }
         noteLeftOut(summary, withheld, "failed transitions in the HTML report, since they may show a security bug");
     }

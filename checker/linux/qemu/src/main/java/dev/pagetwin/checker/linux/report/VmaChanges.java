@@ -38,7 +38,8 @@ final class VmaChanges {
         for (int end = 1; end <= memory.pages(); end++) {
             Vma vma = memory.vma(mm, first);
             // The page at "end" continues the VMA if it has the same attributes, and the next offset in the file.
-            Vma continued = new Vma(vma.backing(), vma.pagesFurtherOn(end - first).offset(), vma.flags());
+            Vma continued =
+                    new Vma(vma.backing(), vma.pagesFurtherOn(end - first).offset(), vma.flags());
             if (end == memory.pages() || !memory.vma(mm, end).equals(continued)) {
                 if (vma.mapped()) {
                     int last = end - 1;

@@ -42,12 +42,13 @@ public record ChangeResults(KernelRun run, Policy policy) {
             String name = FailureReporter.baseFileName(cex);
             if (run.summary().recordChangeIfNew(name, change.signature())) {
                 Supplier<String> culprit = policy.findCulprit.apply(change);
-                BehaviourChange evidence =
-                        new BehaviourChange(name, ChangeText.headline(change), change.signature(), policy.failsOnChange);
+                BehaviourChange evidence = new BehaviourChange(
+                        name, ChangeText.headline(change), change.signature(), policy.failsOnChange);
                 TestResult test = VerdictTable.judge(evidence)
                         .withDetail(String.join("\n", ChangeText.details(change, transitions)));
                 Path file = run.failureReporter().path(cex, name + Counterexamples.EXTENSION);
-                test = new FailurePages(run).withHtmlReport(test, cex, run.failureReporter().cex(cex, file));
+                test = new FailurePages(run)
+                        .withHtmlReport(test, cex, run.failureReporter().cex(cex, file));
                 tests.add(run.failureReporter().write(cex, file) ? test.withCounterexample(file) : test);
                 reported.add(new ReportedChange(change, culprit, file));
             }

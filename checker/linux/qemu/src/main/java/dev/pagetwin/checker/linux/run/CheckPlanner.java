@@ -60,8 +60,8 @@ record CheckPlanner(
             Search early = plan(/* index= */ null, starts, earlyDice);
             run.releaseVms();
             OverallProgress.beginStage(run.context(), EARLY_PROGRESS);
-            boolean isRunDecided =
-                    driver.runEarlySearch(indexing.earlySearchSteps(), early.corpus(), early.scheduler(), early.engine());
+            boolean isRunDecided = driver.runEarlySearch(
+                    indexing.earlySearchSteps(), early.corpus(), early.scheduler(), early.engine());
             if (isRunDecided) {
                 run.summary().detailNote(Topic.SEARCHED, "without the base's index");
                 return early;
@@ -133,7 +133,7 @@ record CheckPlanner(
      * The calls that an earlier search has found to reach the patch, and then the calls of the index that reach a
      * changed function. Each is given as the state after the call.
      */
-    private List<State> callsToMakeFirst( @Nullable Index index) {
+    private List<State> callsToMakeFirst(@Nullable Index index) {
         List<State> calls = new ArrayList<>();
         if (tree != null) {
             calls.addAll(tree.firstTransitions());

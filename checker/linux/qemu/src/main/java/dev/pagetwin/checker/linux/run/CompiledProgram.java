@@ -62,9 +62,10 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
     private void runInGuests(KernelRun run, Path initramfs, BitSet ranOnBase) {
         VmConfig vm = run.target().vm();
         VmConfig baseVm = run.target().base();
-        RunningProgram progressOnTested = new RunningProgram(name, run.context(), /* showsOutput= */ true, System::nanoTime);
-        RunningProgram progressOnBase = new RunningProgram(
-                name + " on the base", run.context(), /* showsOutput= */ false, System::nanoTime);
+        RunningProgram progressOnTested =
+                new RunningProgram(name, run.context(), /* showsOutput= */ true, System::nanoTime);
+        RunningProgram progressOnBase =
+                new RunningProgram(name + " on the base", run.context(), /* showsOutput= */ false, System::nanoTime);
         try (Runner tested = new Runner(guestWithProgram(vm, initramfs));
                 // Without a base this runner is never used, and so never boots.
                 Runner base = new Runner(guestWithProgram(baseVm == null ? vm : baseVm, initramfs))) {
@@ -76,7 +77,9 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         } catch (GuestException e) {
             TestResult guestError = VerdictTable.judge(
                     new GuestError(name, e, run.context().stop().shouldStop()));
-            run.summary().addWithDetails(guestError.withDetail(String.join("\n", ProgramReport.excerpt(progressOnTested.output()))));
+            run.summary()
+                    .addWithDetails(
+                            guestError.withDetail(String.join("\n", ProgramReport.excerpt(progressOnTested.output()))));
         }
     }
 
@@ -95,8 +98,8 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
     /** Adds the results to a run's summary. The last of them shows the program's output. */
     private void addResults(ProgramJudgement judgement, KernelRun run) {
         KernelSummary summary = run.summary();
-        List<TestResult> tests =
-                results(judgement, run.signaturesThatExcuseFailures(), run.context().baseline());
+        List<TestResult> tests = results(
+                judgement, run.signaturesThatExcuseFailures(), run.context().baseline());
         TestResult last = tests.remove(tests.size() - 1);
         tests.forEach(summary::add);
         ProgramReport report = new ProgramReport(name, judgement);
@@ -122,14 +125,16 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
     List<TestResult> results(ProgramJudgement judgement, Set<String> knownSignatures, Baseline accepted) {
         List<TestResult> tests = new ArrayList<>();
         for (ProgramJudgement.Problem problem : judgement.problems()) {
-            TestResult test = VerdictTable.judge(new ProgramProblem(name, problem, judgement, isSelftestOfBase, knownSignatures));
+            TestResult test =
+                    VerdictTable.judge(new ProgramProblem(name, problem, judgement, isSelftestOfBase, knownSignatures));
             // With a base, a known problem gets no result, only a note in the summary.
             if (!test.isKnownFailure() || judgement.onBase() == null) {
                 tests.add(test);
             }
         }
         ProgramEnd end = new ProgramEnd(name, judgement.run());
-        boolean allExcused = tests.stream().allMatch(test -> test.isKnownFailure() || accepted.accepts(test.signature()));
+        boolean allExcused =
+                tests.stream().allMatch(test -> test.isKnownFailure() || accepted.accepts(test.signature()));
         boolean cutShortByExcusedFailure = allExcused && !judgement.run().hasEnded();
         if (tests.isEmpty() || end.reachedLimit() || cutShortByExcusedFailure) {
             tests.add(VerdictTable.judge(end));

@@ -40,7 +40,8 @@ public record FailurePages(KernelRun run) {
             return test;
         }
         Path file = Objects.requireNonNullElse(test.counterexample(), Path.of(test.name()));
-        TestResult withPage = withHtmlReport(test, finding, run.failureReporter().cex(finding, file));
+        TestResult withPage =
+                withHtmlReport(test, finding, run.failureReporter().cex(finding, file));
         return run.base() == null ? withPage : withDifference(withPage, finding, table(finding));
     }
 

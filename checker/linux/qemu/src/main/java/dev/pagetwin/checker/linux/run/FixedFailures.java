@@ -20,7 +20,8 @@ record FixedFailures(KernelRun run) {
     /** Adds the confirmed fixes to the summary. Does nothing if the run has failed or was interrupted. */
     void report(List<Finding> baseFailures) {
         RunContext context = run.context();
-        boolean hasFailed = !run.regressions().isEmpty() || run.summary().tests().stream().anyMatch(context::failsRun);
+        boolean hasFailed =
+                !run.regressions().isEmpty() || run.summary().tests().stream().anyMatch(context::failsRun);
         if (hasFailed || context.stop().shouldStop()) {
             return;
         }
@@ -46,8 +47,13 @@ record FixedFailures(KernelRun run) {
             return null;
         }
         // The base takes the place of the tested kernel, and the patched kernel acts as its base.
-        Judge reversed =
-                new Judge(unpatched, run.features(), run.runner(), /* changedCode= */ new BitSet(), run.knownSignatures(), run.context().stop());
+        Judge reversed = new Judge(
+                unpatched,
+                run.features(),
+                run.runner(),
+                /* changedCode= */ new BitSet(),
+                run.knownSignatures(),
+                run.context().stop());
         if (reversed.judge(baseFailure, /* shrink= */ true) instanceof Judgement.New fixed
                 && fixed.finding().completesAlikeOn(run.runner(), unpatched)) {
             return fixed.finding();
@@ -65,7 +71,8 @@ record FixedFailures(KernelRun run) {
 
     /** Whether the patched kernel has shown this failure of the base earlier in the run, or shows it now. */
     private boolean failsOnPatchedKernel(Finding baseFailure) {
-        return run.reportedBugs().stream().anyMatch(bug -> bug.finding().failure().sameAs(baseFailure.failure()))
+        return run.reportedBugs().stream()
+                        .anyMatch(bug -> bug.finding().failure().sameAs(baseFailure.failure()))
                 || baseFailure.reproduceOn(run.runner()) != null;
     }
 }

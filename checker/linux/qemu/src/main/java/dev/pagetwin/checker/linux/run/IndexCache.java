@@ -44,7 +44,8 @@ record IndexCache(KernelRun run) {
         }
         Capabilities features = tree.baseFeatures().apply(run.features());
         Campaign baseCampaign = new Campaign(vm.withChangedCode(new BitSet()), /* base= */ null, features, Patch.NONE);
-        Store cache = new Store(tree.kernels().baseOrPatched().directory(), baseCampaign, run.summary()::reportFileError);
+        Store cache =
+                new Store(tree.kernels().baseOrPatched().directory(), baseCampaign, run.summary()::reportFileError);
         // The index depends on its budget and on the counterexamples, so they are part of its name.
         String name = "index-"
                 + Digest.of(

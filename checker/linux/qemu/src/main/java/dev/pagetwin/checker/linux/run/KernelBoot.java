@@ -162,7 +162,8 @@ public final class KernelBoot {
             KernelTarget target, String release, RunContext context, KernelSummary summary) {
         // Compare by identity: an empty --baseline file equals NONE, but must turn the default baselines off.
         boolean userGaveBaseline = context.baseline() != Baseline.NONE;
-        Stream<Baseline> baselines = userGaveBaseline || target.knownFailureFiles().isEmpty()
+        Stream<Baseline> baselines = userGaveBaseline
+                        || target.knownFailureFiles().isEmpty()
                 ? Stream.of(context.baseline())
                 : defaultBaselineFiles(target, release, summary).stream().map(Baseline::read);
         return baselines

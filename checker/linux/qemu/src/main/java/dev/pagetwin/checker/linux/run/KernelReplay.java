@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.linux.run.race.RaceStacks;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.guest.vm.Code;
@@ -10,6 +9,7 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Redaction;
+import dev.pagetwin.checker.linux.run.race.RaceStacks;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.search.replay.Replayer;
 import dev.pagetwin.checker.linux.triage.Bug;
@@ -164,7 +164,12 @@ public final class KernelReplay {
         String patchedValue = Change.valueOn(runner.image(), change);
         String baseValue = base == null ? patchedValue : Change.valueOn(base.image(), change);
         ReplayedChange evidence = new ReplayedChange(
-                input.name(), change.failure(), patchedValue, baseValue, /* hasBase= */ base != null, noFunctionalChange);
+                input.name(),
+                change.failure(),
+                patchedValue,
+                baseValue,
+                /* hasBase= */ base != null,
+                noFunctionalChange);
         TestResult test = VerdictTable.judge(evidence).withDetail(evidence.endedEarly() ? "" : listing);
         if (evidence.differs()) {
             summary.addComparison(List.of(test), noFunctionalChange);

@@ -15,7 +15,6 @@ import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judge;
 import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.triage.timeline.StateTable;
-import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.BitSet;
 import java.util.List;
@@ -85,13 +84,15 @@ public record KernelRun(
     public void reportBug(Bug bug, String strategy) {
         boolean needsOwnResult = bug.isKnown() || reportedBugs.stream().noneMatch(seen -> seen.covers(bug));
         if (needsOwnResult) {
-            TestResult test = new FailurePages(this).withPageStates(failureReporter().resultWithCounterexample(bug), bug);
+            TestResult test =
+                    new FailurePages(this).withPageStates(failureReporter().resultWithCounterexample(bug), bug);
             boolean withheld = failureReporter().forBug(bug).isWithheld(bug.finding());
             if (!bug.attempts().isEmpty()) {
                 summary.detailNote(Topic.TRIAGE, TriageLog.text(test.name(), bug.attempts(), withheld));
             }
             // For a possible security bug, even the name of the strategy would hint at the trigger.
-            addBugResult(bug, withheld ? test : test.withDetail(test.detail().stripTrailing() + "\nFound by: " + strategy));
+            addBugResult(
+                    bug, withheld ? test : test.withDetail(test.detail().stripTrailing() + "\nFound by: " + strategy));
         }
     }
 

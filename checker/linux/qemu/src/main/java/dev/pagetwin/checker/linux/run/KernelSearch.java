@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.linux.report.GuestLimitNotes;
-import dev.pagetwin.checker.linux.report.ReplayNotes;
-import dev.pagetwin.checker.linux.run.SearchSetup.Search;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.report.GuestLimitNotes;
+import dev.pagetwin.checker.linux.report.ReplayNotes;
 import dev.pagetwin.checker.linux.report.SearchReport;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.SearchSetup.Search;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Scheduler;
 import dev.pagetwin.checker.linux.search.SearchBudget;
@@ -123,8 +123,9 @@ public final class KernelSearch {
      *     a kernel with lockdep, can take them as its {@link TreeInputs#firstTransitions}
      */
     public List<State> check(@Nullable TreeInputs tree) {
-        List<KernelInput> counterexamples =
-                run.target().counterexampleFiles().stream().map(KernelInputs::read).toList();
+        List<KernelInput> counterexamples = run.target().counterexampleFiles().stream()
+                .map(KernelInputs::read)
+                .toList();
         reportSkippedStrategies(run.target().search().strategies());
         Predicate<BitSet> needsMoreCoverage = tree == null ? executed -> false : tree.needsMoreCoverage;
         SearchDriver driver = new SearchDriver(run, new Triage(run, run.target().failFast()), needsMoreCoverage);
@@ -151,7 +152,8 @@ public final class KernelSearch {
         runAndReport(
                 search,
                 SearchBudget.UNLIMITED,
-                new SearchDriver(run, new Triage(run, /* failFast= */ true), /* needsMoreCoverage= */ executed -> false),
+                new SearchDriver(
+                        run, new Triage(run, /* failFast= */ true), /* needsMoreCoverage= */ executed -> false),
                 request.depth(),
                 policy);
     }
@@ -207,7 +209,14 @@ public final class KernelSearch {
         if (comparison != null && triage.areAllBugsKnown()) {
             run.summary().add(SearchExtent.of(corpus, strategyRows));
         }
-        new SearchReport(corpus, strategyRows, search.starts(), depth, comparison, triage.areAllBugsKnown(), triage.baseFailures())
+        new SearchReport(
+                        corpus,
+                        strategyRows,
+                        search.starts(),
+                        depth,
+                        comparison,
+                        triage.areAllBugsKnown(),
+                        triage.baseFailures())
                 .addTo(run.summary(), changes);
         new FixedFailures(run).report(triage.baseFailures());
     }
@@ -219,7 +228,8 @@ public final class KernelSearch {
             run.summary()
                     .note(
                             Topic.RESUMED,
-                            Phrases.count(journal.reusedSteps(), "step") + " were saved for these kernels and this seed");
+                            Phrases.count(journal.reusedSteps(), "step")
+                                    + " were saved for these kernels and this seed");
         }
 
         run.summary().detailNote(Topic.SEARCHED, "seed " + seed);

@@ -41,8 +41,8 @@ public record KernelTarget(
 
     @Override
     public RunResult check(UserTests tests, RunContext context) {
-        Consumer<KernelRun> command =
-                run -> tests.runThenSearch(run, /* treeContext= */ null, () -> new KernelSearch(run).check(/* tree= */ null));
+        Consumer<KernelRun> command = run ->
+                tests.runThenSearch(run, /* treeContext= */ null, () -> new KernelSearch(run).check(/* tree= */ null));
         return runInNewGuests(context, command, /* passMessage= */ "").writeFileAndSummarise(context, verbose);
     }
 
@@ -78,8 +78,8 @@ public record KernelTarget(
     public RunResult replay(List<Path> files, DebugRequest debug, RunContext context) {
         List<KernelInput> inputs = files.stream().map(KernelInputs::read).toList();
         debug.check(inputs);
-        Consumer<KernelRun> command = run ->
-                new KernelReplay(run).replay(inputs, /* noFunctionalChange= */ false, new Debugger(run, debug, /* built= */ null));
+        Consumer<KernelRun> command = run -> new KernelReplay(run)
+                .replay(inputs, /* noFunctionalChange= */ false, new Debugger(run, debug, /* built= */ null));
         return runInNewGuests(context, command, /* passMessage= */ "").resultWithAllNotes();
     }
 

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.linux.run.race.RaceSourceLines;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.LitmusReport;
+import dev.pagetwin.checker.linux.run.race.RaceSourceLines;
 import dev.pagetwin.checker.linux.search.litmus.IneffectiveSettings;
 import dev.pagetwin.checker.linux.search.litmus.Sweep;
 import dev.pagetwin.checker.linux.triage.Bug;
@@ -47,7 +47,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param table the outcomes on the kernel under test, and on the kernel without the patch if there is one
  */
 record LitmusReporter(
-        KernelRun run, UserTests.@Nullable TreeContext treeContext, Debugger debugger, Triage triage, OutcomeTable<Sweep> table) {
+        KernelRun run,
+        UserTests.@Nullable TreeContext treeContext,
+        Debugger debugger,
+        Triage triage,
+        OutcomeTable<Sweep> table) {
 
     /** Adds the test's results. {@code skippedCases} has a sentence for each group of cases that has not run. */
     void addToSummary(List<String> skippedCases) {
@@ -68,7 +72,8 @@ record LitmusReporter(
                 summary.add(claim);
             }
         }
-        boolean anyCaseWasCompared = table.countUncomparedCases() < test().cases().size();
+        boolean anyCaseWasCompared =
+                table.countUncomparedCases() < test().cases().size();
         if (anyCaseWasCompared) {
             addComparison();
         }
@@ -99,7 +104,8 @@ record LitmusReporter(
 
     /** The failed result of a test in which a run has met a new bug. */
     private TestResult verdictByBug(Bug bug) {
-        String signature = run.failureReporter().resultWithoutFile(test().name(), bug).signature();
+        String signature =
+                run.failureReporter().resultWithoutFile(test().name(), bug).signature();
         return VerdictTable.judge(new BugInLitmusTest(test().name(), bug, signature));
     }
 
@@ -115,15 +121,16 @@ record LitmusReporter(
             lines.addAll(run.summary().showOrDivertTable(table));
             ClaimCheck.witnessesIn(table).forEach(witness -> lines.addAll(Wrap.words("  - ", witness)));
         }
-        List<String> whatWasTested = mustHideRunCounts() ? skippedCases : report().extent(skippedCases, ineffectiveSettings());
+        List<String> whatWasTested =
+                mustHideRunCounts() ? skippedCases : report().extent(skippedCases, ineffectiveSettings());
         for (String statement : whatWasTested) {
             lines.addAll(Wrap.words("  - ", statement));
         }
         if (bug != null && !run.failureReporter().forBug(bug).isWithheld(bug.finding())) {
             Finding finding = bug.finding();
             UserTests.TreeContext tree = treeContext;
-            RaceSourceLines sourceLines =
-                    new RaceSourceLines(run.runner(), tree == null ? null : tree.kernels().stacks());
+            RaceSourceLines sourceLines = new RaceSourceLines(
+                    run.runner(), tree == null ? null : tree.kernels().stacks());
             lines.addAll(KernelCexText.races(finding, index -> sourceLines.aroundPreemption(finding.program(), index)));
         }
         if (triage.hasPossibleSecurityBug()) {
@@ -152,7 +159,9 @@ record LitmusReporter(
      * since the cases that they name could give away which case has it.
      */
     private List<String> ineffectiveSettings() {
-        return triage.hasPossibleSecurityBug() ? List.of() : IneffectiveSettings.warningsFor(test(), table.tested(), run.runner());
+        return triage.hasPossibleSecurityBug()
+                ? List.of()
+                : IneffectiveSettings.warningsFor(test(), table.tested(), run.runner());
     }
 
     /** The kernel log of one run for each outcome. */

@@ -65,7 +65,8 @@ final class LitmusRun {
             return kernel.fitsDisk(program.setup()) ? null : "the file is too large for the guest's disk";
         }
         String advice = isImage && missingFeature.equals(Feature.FAIL_NTH) ? "; --tree can inject them" : "";
-        return "needs " + missingFeature + " (pagetwin's probe: " + kernel.missing().get(missingFeature) + ")" + advice;
+        return "needs " + missingFeature + " (pagetwin's probe: "
+                + kernel.missing().get(missingFeature) + ")" + advice;
     }
 
     /**
@@ -166,7 +167,9 @@ final class LitmusRun {
      */
     private void addKernelLogToNewBug(int earlierResultCount) {
         Bug bug = triage.firstNewBug();
-        if (bug == null || triage.hasPossibleSecurityBug() || run.context().stop().shouldStop()) {
+        if (bug == null
+                || triage.hasPossibleSecurityBug()
+                || run.context().stop().shouldStop()) {
             return;
         }
         List<TestResult> results = run.summary().tests();

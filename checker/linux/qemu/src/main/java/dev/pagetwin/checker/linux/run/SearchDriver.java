@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.linux.run.budget.TriageAllowance;
-import dev.pagetwin.checker.linux.run.budget.SearchExtension;
-import dev.pagetwin.checker.linux.run.budget.SearchClock;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.budget.SearchClock;
+import dev.pagetwin.checker.linux.run.budget.SearchExtension;
+import dev.pagetwin.checker.linux.run.budget.TriageAllowance;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -138,7 +138,8 @@ final class SearchDriver implements Scheduler.Listener {
     public boolean wantsMore(Corpus corpus) {
         BitSet executed = (BitSet) corpus.total().coverage().clone();
         executed.or(run.runner().coverage());
-        String reasonToExtend = extension.reasonToExtend(corpus, triage.hasUnconfirmedBug(), needsMoreCoverage.test(executed));
+        String reasonToExtend =
+                extension.reasonToExtend(corpus, triage.hasUnconfirmedBug(), needsMoreCoverage.test(executed));
         if (triage.hasNewBug() || reasonToExtend == null) {
             return false;
         }
@@ -150,7 +151,8 @@ final class SearchDriver implements Scheduler.Listener {
     @Override
     public void progress(long spent, long budget) {
         Duration time = context.budget().time();
-        String activity = "searching, " + Phrases.count(spent, "step") + (triage.hasNewBug() ? ", a failure is saved" : "");
+        String activity =
+                "searching, " + Phrases.count(spent, "step") + (triage.hasNewBug() ? ", a failure is saved" : "");
         if (time == null) {
             context.progress().at(activity, spent, budget);
         } else {

@@ -61,6 +61,7 @@ public record SearchSettings(
 
     /** These settings without {@code --resume}. */
     public SearchSettings withoutResume() {
-        return new SearchSettings(cache, mirror, userGaveSeed, strategies, /* resume= */ null, cluster, rerunInstructions);
+        return new SearchSettings(
+                cache, mirror, userGaveSeed, strategies, /* resume= */ null, cluster, rerunInstructions);
     }
 }

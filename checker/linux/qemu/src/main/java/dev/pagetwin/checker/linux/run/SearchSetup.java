@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import java.util.stream.Collectors;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.linux.oracle.Runner;
@@ -19,6 +18,7 @@ import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -50,7 +50,8 @@ record SearchSetup(
         Runner baseRunner = run.base();
 
         BitSet changedInstructions = target.vm().changedCode();
-        List<KernelFunction> functions = changedInstructions.isEmpty() ? List.of() : run.runner().functions();
+        List<KernelFunction> functions =
+                changedInstructions.isEmpty() ? List.of() : run.runner().functions();
         BitSet changedInBase = baseVm == null ? new BitSet() : baseVm.changedCode();
         Patch patch = Patch.of(changedInstructions, functions, changedInBase);
         Set<String> changedFunctions = functions.stream()
@@ -65,8 +66,9 @@ record SearchSetup(
 
         Path resume = target.search().resume();
         // The results may show security bugs, so they go to a subdirectory that only the user can read.
-        Store resumeStore =
-                resume == null ? null : new Store(resume.resolve("private"), campaign, run.context().errors());
+        Store resumeStore = resume == null
+                ? null
+                : new Store(resume.resolve("private"), campaign, run.context().errors());
         return new SearchSetup(run, campaign, kernels, validStarts, changedFunctions, resumeStore);
     }
 

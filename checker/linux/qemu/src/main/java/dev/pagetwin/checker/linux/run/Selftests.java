@@ -64,8 +64,8 @@ public final class Selftests {
         Set<Path> namedFiles = named.stream().map(UserProgram::file).collect(Collectors.toSet());
         for (Series.FileChange change : series.changes()) {
             // A file that the series deletes has no text afterwards.
-            boolean isTestCode = change.path().matches(TEST_SOURCE)
-                    && !change.after().isEmpty();
+            boolean isTestCode =
+                    change.path().matches(TEST_SOURCE) && !change.after().isEmpty();
             if (isTestCode && !namedFiles.contains(Path.of(change.path()))) {
                 selftests.add(new UserProgram(Path.of(change.path()), List.of(), tree), change);
             }

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.linux.run.race.RaceStacks;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.Redaction;
+import dev.pagetwin.checker.linux.run.race.RaceStacks;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.triage.Bug;
@@ -84,7 +84,9 @@ final class Triage {
     private void showJudging(Failure failure) {
         String found = "found " + failure.title();
         context.progress().at(found + "; confirming it", /* steps= */ 0, /* max= */ 0);
-        run.judge().reportProgressTo(activity -> context.progress().at(found + "; " + activity, /* steps= */ 0, /* max= */ 0));
+        run.judge()
+                .reportProgressTo(
+                        activity -> context.progress().at(found + "; " + activity, /* steps= */ 0, /* max= */ 0));
     }
 
     /**
@@ -150,7 +152,8 @@ final class Triage {
      * bug of a released kernel.
      */
     boolean hasPossibleSecurityBug() {
-        return bugs.all().stream().anyMatch(bug -> run.failureReporter().forBug(bug).isWithheld(bug.finding()))
+        return bugs.all().stream()
+                        .anyMatch(bug -> run.failureReporter().forBug(bug).isWithheld(bug.finding()))
                 || baseFailures().stream().anyMatch(finding -> Redaction.withholds(finding));
     }
 

@@ -116,7 +116,8 @@ public record UserTests(
             new LitmusRun(run, treeContext, debugger, litmus.get(i)).run(exhaustive, progressShare / testsLeft);
         }
         if (treeContext != null && !compiled.isEmpty()) {
-            String config = Directories.readLatin1(treeContext.kernels().patched().config());
+            String config =
+                    Directories.readLatin1(treeContext.kernels().patched().config());
             ProgramReport.addressSpaceLimit(config)
                     .ifPresent(note -> run.summary().note(Topic.NOTE, note));
         }

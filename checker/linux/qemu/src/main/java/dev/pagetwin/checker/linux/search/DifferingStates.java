@@ -77,6 +77,7 @@ public final class DifferingStates {
 
     /** Every state that has ever been queued for a turn. */
     private final Map<State, DifferingState> everQueued = new HashMap<>();
+
     private final DifferenceRanker ranker = new DifferenceRanker();
     private final PagingCheckQueue pagingChecks = new PagingCheckQueue();
     private final List<DifferingState> causes = new ArrayList<>();
@@ -116,8 +117,8 @@ public final class DifferingStates {
             return;
         }
         pagingChecks.add(state, rank);
-        DifferingState candidate =
-                new DifferingState(state, difference.differing(), callsInChain, /* isNewDifference= */ rank == Rank.NEW_DIFFERENCE);
+        DifferingState candidate = new DifferingState(
+                state, difference.differing(), callsInChain, /* isNewDifference= */ rank == Rank.NEW_DIFFERENCE);
         enqueue(candidate, penalty(difference, rank, callsInChain));
         boolean startsChain = callsInChain == 0;
         if (startsChain && (rank == Rank.NEW_DIFFERENCE || rank == Rank.NEW_FACT)) {
@@ -148,7 +149,8 @@ public final class DifferingStates {
      */
     void addFirstOfObservable(State state) {
         enqueue(
-                new DifferingState(state, /* differing= */ List.of(), /* callsInChain= */ 0, /* isNewDifference= */ true),
+                new DifferingState(
+                        state, /* differing= */ List.of(), /* callsInChain= */ 0, /* isNewDifference= */ true),
                 /* penalty= */ 0);
     }
 

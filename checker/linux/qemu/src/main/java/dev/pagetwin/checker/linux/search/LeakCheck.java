@@ -3,9 +3,9 @@ package dev.pagetwin.checker.linux.search;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.oracle.CounterReading;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
-import dev.pagetwin.checker.linux.oracle.CounterReading;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -72,7 +72,9 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             boolean endsBatch = outcome.hasCrashed() || i == programs.size() - 1;
             if (endsBatch && !batch.isEmpty()) {
                 // After a crash the counters are lost, so the batch has to run again to measure their growth.
-                CounterReading growth = outcome.hasCrashed() ? runner.leakDetector(batch).quickDriftFromBoot() : runner.leakDetector(batch).quickDriftAfterFirstRound();
+                CounterReading growth = outcome.hasCrashed()
+                        ? runner.leakDetector(batch).quickDriftFromBoot()
+                        : runner.leakDetector(batch).quickDriftAfterFirstRound();
                 worker.result().statistics().addLeakCheck(growth.usage());
                 findCulprits(worker, batch, growth);
                 batch.clear();
@@ -103,7 +105,8 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
      */
     private static void repeatSuspects(Worker worker, Runner runner, List<Program> programs, Set<LeakCounter> raised) {
         List<Program> unexplained = new ArrayList<>(programs);
-        List<Program> suspects = programs.size() == 1 ? List.of() : runner.leakDetector(programs).findSuspects(raised);
+        List<Program> suspects =
+                programs.size() == 1 ? List.of() : runner.leakDetector(programs).findSuspects(raised);
         for (Program suspect : suspects) {
             if (failsAfterCalls(worker, List.of(suspect))) {
                 unexplained.remove(suspect);
@@ -122,13 +125,18 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
      */
     private static boolean failsAfterCalls(Worker worker, List<Program> programs) {
         List<Program> earlier = programs.subList(0, programs.size() - 1);
-        Outcome outcome = worker.tested().runner().runWithLeakCheck(earlier, programs.get(earlier.size()), Runner.LEAK_READINGS);
+        Outcome outcome =
+                worker.tested().runner().runWithLeakCheck(earlier, programs.get(earlier.size()), Runner.LEAK_READINGS);
         // A failure with call number 0 belongs to no call.
         List<Failure> failuresAfterLastCall = outcome.failures().stream()
                 .filter(failure -> failure.call() == 0)
                 .toList();
         Outcome lateFailuresOnly = new Outcome(
-                outcome.program(), outcome.trace(), outcome.judgedCalls(), failuresAfterLastCall, /* whyAbandoned= */ null);
+                outcome.program(),
+                outcome.trace(),
+                outcome.judgedCalls(),
+                failuresAfterLastCall,
+                /* whyAbandoned= */ null);
         worker.reportFailures(earlier, lateFailuresOnly, /* theirs= */ null);
         return !failuresAfterLastCall.isEmpty();
     }

@@ -25,7 +25,11 @@ final class NoveltyTracker {
     private record PathKey(int path, boolean differsFromBase, boolean hasNoCall, boolean hasInjectedFailure) {
         static PathKey of(Transition transition) {
             Reach reach = transition.reach();
-            return new PathKey(reach.path(), reach.differs(), transition.hasNoCall(), transition.move().hasInjectedFailure());
+            return new PathKey(
+                    reach.path(),
+                    reach.differs(),
+                    transition.hasNoCall(),
+                    transition.move().hasInjectedFailure());
         }
     }
 
@@ -81,7 +85,8 @@ final class NoveltyTracker {
             }
         }
         if (ranNewCode) {
-            boolean isNewInChangedFunction = executed.within(patch.functions()).addToAndReportGrowth(codeInChangedFunctions);
+            boolean isNewInChangedFunction =
+                    executed.within(patch.functions()).addToAndReportGrowth(codeInChangedFunctions);
             novelties.add(isNewInChangedFunction ? Novelty.NEW_PATH : Novelty.NEW_DETAIL);
         }
         return novelties;

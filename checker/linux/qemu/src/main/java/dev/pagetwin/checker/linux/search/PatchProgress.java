@@ -79,7 +79,8 @@ final class PatchProgress {
         if (!hasCallEnteredChangedFunction || !coversEachChangedFunction(coverage)) {
             return Distance.ELSEWHERE;
         }
-        boolean someChangedCodeHasNotRun = kernels.patch().changed().countRunsNotCoveredBy(changedCodeRunWithoutInjection) > 0;
+        boolean someChangedCodeHasNotRun =
+                kernels.patch().changed().countRunsNotCoveredBy(changedCodeRunWithoutInjection) > 0;
         return someChangedCodeHasNotRun ? Distance.IN_CHANGED_FUNCTION : Distance.AT_PATCH;
     }
 

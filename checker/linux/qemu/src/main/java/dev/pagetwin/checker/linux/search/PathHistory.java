@@ -49,7 +49,8 @@ final class PathHistory {
         }
 
         // The number of the failing allocation is no new argument.
-        boolean newArguments = arguments.add(move.hasInjectedFailure() ? Call.of(move.type()) : move.callByProcessZero());
+        boolean newArguments =
+                arguments.add(move.hasInjectedFailure() ? Call.of(move.type()) : move.callByProcessZero());
         boolean newPreviousCall = previousCalls.add(transition.from().lastMove().type());
         boolean newValue = byAnyCall.values.addAll(values);
         if (newArguments || newPreviousCall || newValue) {

@@ -68,7 +68,10 @@ public final class Statistics {
      * see {@link #addDetours}.
      */
     public void addChecks(Outcome outcome) {
-        outcome.monitoring().invariants().checkCounts().forEach((name, count) -> add(CounterGroup.INVARIANT, name, count));
+        outcome.monitoring()
+                .invariants()
+                .checkCounts()
+                .forEach((name, count) -> add(CounterGroup.INVARIANT, name, count));
         add(Counter.STATES, outcome.trace().states().size());
         add(Counter.BUSY_STATES, outcome.trace().skippedStateCount());
         MmuTrace mmu = outcome.trace().mmu();

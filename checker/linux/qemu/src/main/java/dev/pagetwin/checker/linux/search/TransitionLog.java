@@ -74,6 +74,8 @@ final class TransitionLog {
      * failure.
      */
     boolean isPrivate(State state) {
-        return IntStream.rangeClosed(0, state.moveCount()).mapToObj(state::afterFirstMoves).anyMatch(failedPrivately::contains);
+        return IntStream.rangeClosed(0, state.moveCount())
+                .mapToObj(state::afterFirstMoves)
+                .anyMatch(failedPrivately::contains);
     }
 }

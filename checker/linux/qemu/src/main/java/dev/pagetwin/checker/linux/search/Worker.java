@@ -144,7 +144,8 @@ public final class Worker implements Stop {
      * null if the prefix or the call does not run to its end.
      */
     public @Nullable Profile profile(Program prefix, Call call) {
-        return tested.profile(prefix, call, outcome -> reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null));
+        return tested.profile(
+                prefix, call, outcome -> reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null));
     }
 
     /**
@@ -153,7 +154,8 @@ public final class Worker implements Stop {
      */
     public int interruptLatency(int cpus) {
         Call setup = Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
-        return latencyByCpuCount.computeIfAbsent(cpus, unused -> tested.measureInterruptLatency(Race.onCpus(setup, cpus)));
+        return latencyByCpuCount.computeIfAbsent(
+                cpus, unused -> tested.measureInterruptLatency(Race.onCpus(setup, cpus)));
     }
 
     /** Whether the job has used {@code limit} steps, or a stop is requested. */

@@ -171,7 +171,8 @@ final class BaseInquiry {
      */
     private boolean baseShowsRetimed(Finding variant) {
         List<Failure> failures = variant.runOn(base, disputed.leakReadings()).allFailures();
-        timingHarmsBase |= failures.stream().anyMatch(found -> found.mayBeSecurityBug() && found.kind() != Failure.Kind.LEAK);
+        timingHarmsBase |=
+                failures.stream().anyMatch(found -> found.mayBeSecurityBug() && found.kind() != Failure.Kind.LEAK);
         return disputed.containsFailure(failures, variant.failure());
     }
 
@@ -199,7 +200,10 @@ final class BaseInquiry {
         // Each disturbance runs another program first, which shifts the time and the free page frames.
         Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(trimmed));
         Finding disturbed = sweeps.findWithinBudget(
-                Question.OTHER_FRAMES, Timing.DEFAULT_BUDGET, variants, variant -> variant.failsAlikeOn(base, disputed.leakReadings()));
+                Question.OTHER_FRAMES,
+                Timing.DEFAULT_BUDGET,
+                variants,
+                variant -> variant.failsAlikeOn(base, disputed.leakReadings()));
         return disturbed == null ? Optional.empty() : confirmedOnBase(Rule.OTHER_FRAMES);
     }
 

@@ -34,8 +34,8 @@ final class BaseSweeps {
     }
 
     /** Returns the first variant that shows the bug. Returns null if none does before the budget is spent. */
-    @Nullable Finding findWithinBudget(
-            Question question, int budget, Stream<Finding> variants, Predicate<Finding> showsBug) {
+    @Nullable
+    Finding findWithinBudget(Question question, int budget, Stream<Finding> variants, Predicate<Finding> showsBug) {
         long limit = base.cost() + budget;
         return findInAll(question, budget, variants.takeWhile(variant -> base.cost() < limit), showsBug);
     }
@@ -46,7 +46,8 @@ final class BaseSweeps {
      *
      * @param budget the cost at which the stream ends by itself. A sweep that reaches it is logged as unfinished.
      */
-    @Nullable Finding findInAll(Question question, int budget, Stream<Finding> variants, Predicate<Finding> showsBug) {
+    @Nullable
+    Finding findInAll(Question question, int budget, Stream<Finding> variants, Predicate<Finding> showsBug) {
         long limit = base.cost() + budget;
         Noise.Decision<Finding> decision =
                 Noise.decide(variants, variant -> Noise.Sighting.of(showsBug.test(variant)), stop);

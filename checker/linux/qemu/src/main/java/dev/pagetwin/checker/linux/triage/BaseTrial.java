@@ -76,7 +76,8 @@ final class BaseTrial {
 
     /** Shrinks a failure that the base does not show with the same programs, and judges the shrunk programs. */
     Judgement shrinkAndInquire(Finding repeated, List<Attempt> log) {
-        Finding shrunk = shrinker.shrink(repeated, ReportingShrinker.ACCEPT_EVERY_CANDIDATE, ReportingShrinker.NONE_LOOKS_KNOWN, log);
+        Finding shrunk = shrinker.shrink(
+                repeated, ReportingShrinker.ACCEPT_EVERY_CANDIDATE, ReportingShrinker.NONE_LOOKS_KNOWN, log);
         if (failsAlikeAndLog(shrunk, Question.SHRUNK_PROGRAM, log)) {
             if (shrunk.failure().source().hasKernelStack() && !runsChangedLines(shrunk)) {
                 // This failure names a kernel function, as a crash does, and the shrunk program causes it on both
@@ -88,7 +89,8 @@ final class BaseTrial {
             // each candidate that fails on the base. That is slower.
             baseBugs.noteSeenOnBase(shrunk.signature());
             baseBugs.addExample(shrunk);
-            shrunk = shrinker.shrink(repeated, next -> !next.failsAlikeOn(base), ReportingShrinker.NONE_LOOKS_KNOWN, log);
+            shrunk = shrinker.shrink(
+                    repeated, next -> !next.failsAlikeOn(base), ReportingShrinker.NONE_LOOKS_KNOWN, log);
         }
         return inquire(shrunk, log);
     }

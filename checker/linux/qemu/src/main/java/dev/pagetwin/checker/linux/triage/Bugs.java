@@ -114,7 +114,8 @@ public final class Bugs {
         // If a baseline file accepts all those bugs, or is likely to, a failure that is merged with them goes
         // unnoticed.
         boolean mayBeAccepted = sameTitle.stream()
-                .allMatch(bug -> unshrunk.failure().source() == Failure.Source.BASE || judge.isInBaseline(bug.finding()));
+                .allMatch(
+                        bug -> unshrunk.failure().source() == Failure.Source.BASE || judge.isInBaseline(bug.finding()));
         // A promise is a guarantee of the kernel's ABI, and each of its test cases can be a separate bug.
         boolean mergingCouldHideBug = mayBeAccepted || Promise.isTest(unshrunk.program());
         if (!mergingCouldHideBug) {
@@ -132,8 +133,8 @@ public final class Bugs {
                 return seenAgain(old);
             }
         }
-        Bug bug =
-                new Bug(signature, judgement, /* count= */ 1, judge.mayHarmBase(judgement.finding()), result.attempts());
+        Bug bug = new Bug(
+                signature, judgement, /* count= */ 1, judge.mayHarmBase(judgement.finding()), result.attempts());
         bugs.add(bug);
         listener.found(bug);
         return bug;

@@ -82,7 +82,8 @@ final class CallSimplifier {
     /** Replaces each kind of reclaim by an {@code MADV_PAGEOUT} of all pages, whose effect is predictable. */
     private void replaceReclaimByPageout() {
         int allPages = current.program().setup().get(Arg.PAGES);
-        tryOnSetupAndAllCalls(call -> isReclaim(call) ? call.withType(CallType.PAGEOUT).with(Arg.LEN, allPages) : call);
+        tryOnSetupAndAllCalls(
+                call -> isReclaim(call) ? call.withType(CallType.PAGEOUT).with(Arg.LEN, allPages) : call);
     }
 
     /**
@@ -160,7 +161,10 @@ final class CallSimplifier {
 
     /** Reduces the setup's number of pages to what the calls use. */
     private void trimAddressSpace() {
-        int pages = current.program().calls().stream().mapToInt(Call::pagesNeeded).max().orElse(1);
+        int pages = current.program().calls().stream()
+                .mapToInt(Call::pagesNeeded)
+                .max()
+                .orElse(1);
         tryOnSetupAndAllCalls(call -> call.with(Arg.PAGES, pages));
     }
 

@@ -24,7 +24,8 @@ final class EarlierProgramShrinker {
             return;
         }
         for (int i = current.earlierPrograms().size() - 1; i >= 0; i--) {
-            if (current.failure().includesCrash() && tryAloneWithSwapoff(current.earlierPrograms().get(i))) {
+            if (current.failure().includesCrash()
+                    && tryAloneWithSwapoff(current.earlierPrograms().get(i))) {
                 return;
             }
             List<Program> others = new ArrayList<>(current.earlierPrograms());
@@ -38,7 +39,9 @@ final class EarlierProgramShrinker {
      * program as the failing program, without the programs after it.
      */
     private void tryEachAsFailingProgram() {
-        for (int i = 0; !current.hasFailingCall() && i < current.earlierPrograms().size(); i++) {
+        for (int i = 0;
+                !current.hasFailingCall() && i < current.earlierPrograms().size();
+                i++) {
             List<Program> earlier = current.earlierPrograms();
             current.tryPrograms(earlier.subList(0, i), earlier.get(i));
         }

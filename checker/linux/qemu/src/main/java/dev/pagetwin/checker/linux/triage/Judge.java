@@ -208,13 +208,17 @@ public final class Judge {
     /** Judges a failure that repeats: against the base if there is one, and else against the baseline. */
     private Judgement compareWithKnownBugs(Finding repeated, boolean shrink, List<Attempt> log) {
         BaseTrial trial = baseTrial;
-        return trial == null ? judgeAgainstBaseline(repeated, shrink, log) : judgeAgainstBase(trial, repeated, shrink, log);
+        return trial == null
+                ? judgeAgainstBaseline(repeated, shrink, log)
+                : judgeAgainstBase(trial, repeated, shrink, log);
     }
 
     /** Judges a failure that repeats when there is no base: it is known if the baseline lists it, and else new. */
     private Judgement judgeAgainstBaseline(Finding repeated, boolean shrink, List<Attempt> log) {
         ReportingShrinker shrinker = new ReportingShrinker(patched, kernel, stop, progress);
-        Finding shrunk = shrink ? shrinker.shrink(repeated, ReportingShrinker.ACCEPT_EVERY_CANDIDATE, baseBugs::isInBaseline, log) : repeated;
+        Finding shrunk = shrink
+                ? shrinker.shrink(repeated, ReportingShrinker.ACCEPT_EVERY_CANDIDATE, baseBugs::isInBaseline, log)
+                : repeated;
         return baseBugs.isInBaseline(shrunk) ? new Known(shrunk, Rule.BASELINE) : new New(shrunk);
     }
 

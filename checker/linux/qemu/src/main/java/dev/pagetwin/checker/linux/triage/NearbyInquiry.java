@@ -84,7 +84,8 @@ final class NearbyInquiry {
     /** The nearby programs, each as a variant of the finding. They may borrow calls from the base's known failures. */
     private Stream<Finding> nearbyVariants() {
         Finding trimmed = disputed.trimmed();
-        List<Call> suspects = disputed.baseBugs().exampleCalls(disputed.finding().failure());
+        List<Call> suspects =
+                disputed.baseBugs().exampleCalls(disputed.finding().failure());
         return NearbyPrograms.of(trimmed.program(), suspects, disputed.kernel()).map(trimmed::withLastProgram);
     }
 
@@ -94,7 +95,8 @@ final class NearbyInquiry {
 
     private boolean baseHasCrashedWithSameTitle() {
         Finding finding = disputed.finding();
-        return disputed.baseBugs().wasSeenOnBase(finding) && finding.failure().source().hasKernelStack();
+        return disputed.baseBugs().wasSeenOnBase(finding)
+                && finding.failure().source().hasKernelStack();
     }
 
     private boolean baseFailsNearbyWhenRetimed() {

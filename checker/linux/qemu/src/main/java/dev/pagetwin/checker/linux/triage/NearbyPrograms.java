@@ -56,7 +56,8 @@ final class NearbyPrograms {
                 .distinct()
                 .filter(edited -> !edited.calls().isEmpty() && !edited.equals(program))
                 // Keep a program only if the kernel lacks no feature for it, and none of its calls is undefined.
-                .filter(edited -> kernel.missingFeatureFor(edited) == null && edited.equals(edited.withoutUndefinedCalls()));
+                .filter(edited ->
+                        kernel.missingFeatureFor(edited) == null && edited.equals(edited.withoutUndefinedCalls()));
     }
 
     private List<Program> withOneStepDropped() {

@@ -65,7 +65,8 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
             return repeated != null;
         };
         Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(finding));
-        Noise.Decision<Finding> decision = Noise.decide(variants, this::sightingOnBase, repeatsWithPatch, REPEATS, stop);
+        Noise.Decision<Finding> decision =
+                Noise.decide(variants, this::sightingOnBase, repeatsWithPatch, REPEATS, stop);
         log.add(Attempt.OnBase.of(Attempt.Question.OTHER_FRAMES, decision));
         if (decision.isReal() || decision.cause() == Noise.Cause.CHANCE) {
             log.add(new Attempt.Repeat(decision.isReal()));

@@ -51,7 +51,9 @@ final class SameBugCheck {
      * and so is stronger evidence. For a crash it is enough if the base needs most of those steps.
      */
     private boolean baseFailsForSameReason(Program nearby) {
-        if (!failsOnBase(nearby) || !disputed.patchAddsNoLeak(trimmed.withLastProgram(nearby)) || !repeatsOnBase(nearby)) {
+        if (!failsOnBase(nearby)
+                || !disputed.patchAddsNoLeak(trimmed.withLastProgram(nearby))
+                || !repeatsOnBase(nearby)) {
             return false;
         }
         List<Step> steps = trimmed.program().steps();
@@ -113,8 +115,7 @@ final class SameBugCheck {
         }
         Violation.Mismatch withoutPatch = onBase.mismatch();
         return withoutPatch != null
-                && absolutePage(nearby, onBase, withoutPatch)
-                        == absolutePage(trimmed.program(), failure, withPatch);
+                && absolutePage(nearby, onBase, withoutPatch) == absolutePage(trimmed.program(), failure, withPatch);
     }
 
     /** The page of a wrong value, counted from the start of the address space. */

@@ -144,7 +144,8 @@ final class ShrinkingCase {
     boolean tryProgramsIgnoringBudget(List<Program> editedEarlier, Program edited) {
         // An edit may leave calls whose behaviour is undefined, such as a load from a page that is no longer mapped.
         Finding candidate = new Finding(editedEarlier, edited.withoutUndefinedCalls(), failure);
-        boolean isUnchanged = editedEarlier.equals(earlier) && candidate.program().equals(program);
+        boolean isUnchanged =
+                editedEarlier.equals(earlier) && candidate.program().equals(program);
         if (isUnchanged || !canRun(candidate)) {
             return false;
         }

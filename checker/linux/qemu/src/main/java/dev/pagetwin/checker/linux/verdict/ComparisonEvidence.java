@@ -110,7 +110,12 @@ public sealed interface ComparisonEvidence extends Evidence {
      * @param staleLimits the limits that Linux did not show
      */
     record ModelComparison(
-            String release, List<String> unexplainedDifferences, List<String> staleLimits, int calls, int differingCalls, int limits)
+            String release,
+            List<String> unexplainedDifferences,
+            List<String> staleLimits,
+            int calls,
+            int differingCalls,
+            int limits)
             implements ComparisonEvidence {
         public static ModelComparison of(ConformanceReport report, String release) {
             return new ModelComparison(

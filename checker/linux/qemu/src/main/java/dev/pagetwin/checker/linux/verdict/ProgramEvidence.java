@@ -21,7 +21,11 @@ public sealed interface ProgramEvidence extends Evidence {
      * @param knownSignatures the signatures of the known failures of a kernel without a base
      */
     record ProgramProblem(
-            String test, ProgramJudgement.Problem problem, ProgramJudgement runs, boolean isSelftestOfBase, Set<String> knownSignatures)
+            String test,
+            ProgramJudgement.Problem problem,
+            ProgramJudgement runs,
+            boolean isSelftestOfBase,
+            Set<String> knownSignatures)
             implements ProgramEvidence {
         /** Whether the base has the same problem, and that clears the patch. */
         boolean isExcusedByBase() {

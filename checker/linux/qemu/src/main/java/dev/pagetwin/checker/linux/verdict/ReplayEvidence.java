@@ -27,7 +27,8 @@ public sealed interface ReplayEvidence extends Evidence {
             @Nullable String testedValue,
             @Nullable String baseValue,
             boolean hasBase,
-            boolean noFunctionalChange) implements ReplayEvidence {
+            boolean noFunctionalChange)
+            implements ReplayEvidence {
         public boolean endedEarly() {
             return testedValue == null || baseValue == null;
         }

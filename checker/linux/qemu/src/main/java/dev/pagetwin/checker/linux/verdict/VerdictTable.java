@@ -64,7 +64,10 @@ public final class VerdictTable {
                     .then(SKIP, "A patch may remove a knob. The probes find lost features."),
             otherwise(BootRegression.class).then(FAIL, "A request that works on the base must still work."),
             always(GuestError.class).then(INCONCLUSIVE, "A failure of QEMU says nothing about the kernel."),
-            when(Prerequisites.class, "the kernel has swap and MTE", kernel -> kernel.hasSwapDevice() && kernel.hasMte())
+            when(
+                            Prerequisites.class,
+                            "the kernel has swap and MTE",
+                            kernel -> kernel.hasSwapDevice() && kernel.hasMte())
                     .then(PASS, "The tests can run."),
             otherwise(Prerequisites.class).then(INCONCLUSIVE, "Most tests need both."),
             // Some tests need features that the kernel lacks.

@@ -14,8 +14,8 @@ import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.StartState;
-import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -145,7 +145,9 @@ class CallEffectsTest {
     private static Trace pass(String version, Program program) {
         Outcome outcome = runner(version).run(program);
         assertThat(outcome.failures()).as("%s", program).isEmpty();
-        assertThat(outcome.judgedCalls()).as("%s", program).isEqualTo(program.calls().size());
+        assertThat(outcome.judgedCalls())
+                .as("%s", program)
+                .isEqualTo(program.calls().size());
         return outcome.trace();
     }
 
@@ -359,7 +361,8 @@ class CallEffectsTest {
             if (start != null) {
                 Dimension.Value value = StartState.valuesIn(values).get(0);
                 List<PageState> pages = pagesIn(version, new State(start));
-                softly.assertThat(start.countsAsTestOf(value) && start.confirmedBy(pages).contains(value))
+                softly.assertThat(start.countsAsTestOf(value)
+                                && start.confirmedBy(pages).contains(value))
                         .as("%s: %s", start, pages)
                         .isTrue();
             }

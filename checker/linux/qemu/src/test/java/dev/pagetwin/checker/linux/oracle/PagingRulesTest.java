@@ -99,8 +99,9 @@ class PagingRulesTest {
             }
             for (Program program :
                     programs.stream().map(PagingRulesTest::program).toList()) {
-                Failure failure =
-                        kernel.missingFeatureFor(program) == null ? runner.run(program).failure() : null;
+                Failure failure = kernel.missingFeatureFor(program) == null
+                        ? runner.run(program).failure()
+                        : null;
                 if (failure != null) {
                     Signature signature = Signature.of(failure, List.of(program));
                     broken.add(known.stream()

@@ -114,8 +114,8 @@ class KernelSummaryTest {
         String path = "mm/" + "long/".repeat(20) + "a.c";
         summary.note(Topic.KERNEL, "Linux");
         summary.detailNote(Topic.BUILD, "3 files compiled");
-        ReplayNotes.addReplayed(summary, 
-                List.of(new JobResult.Replayed("old.cex", ReplayEnd.NOT_APPLICABLE, "needs KSM", Code.NONE)));
+        ReplayNotes.addReplayed(
+                summary, List.of(new JobResult.Replayed("old.cex", ReplayEnd.NOT_APPLICABLE, "needs KSM", Code.NONE)));
         summary.note(Topic.SKIPPED, "a feature");
         for (int i = 0; i < 30; i++) {
             summary.note(Topic.UNTESTED, path + ":" + i + " in f()");
@@ -192,16 +192,21 @@ class KernelSummaryTest {
         RunContext context =
                 new RunContext(Budget.DEFAULT, 1, null, out, false, Progress.NONE, stop, Baseline.NONE, line -> {});
         KernelSummary summary = new KernelSummary();
-        return summary.report(CoverageNotes.addCoverage(summary, List.of(PASSED), coverage, new CoverageGate(75), stop), context, "")
+        return summary.report(
+                        CoverageNotes.addCoverage(summary, List.of(PASSED), coverage, new CoverageGate(75), stop),
+                        context,
+                        "")
                 .writeFileAndSummarise(context, false);
     }
 
     @Test
     void skippedCounterexamplesAreGroupedByReason() {
         KernelSummary summary = new KernelSummary();
-        ReplayNotes.addReplayed(summary, List.of(
-                new JobResult.Replayed("x/a.cex", ReplayEnd.NOT_APPLICABLE, "step 1 (pin) races", Code.NONE),
-                new JobResult.Replayed("y/b.cex", ReplayEnd.NOT_APPLICABLE, "step 1 (pin) races", Code.NONE)));
+        ReplayNotes.addReplayed(
+                summary,
+                List.of(
+                        new JobResult.Replayed("x/a.cex", ReplayEnd.NOT_APPLICABLE, "step 1 (pin) races", Code.NONE),
+                        new JobResult.Replayed("y/b.cex", ReplayEnd.NOT_APPLICABLE, "step 1 (pin) races", Code.NONE)));
         summary.report(List.of(PASSED), context(), "").writeFileAndSummarise(context(), false);
         assertThat(out.resolve("pagetwin-report.txt")).content().contains("SKIP 2 (step 1 (pin) races): a.cex, b.cex");
     }
@@ -260,11 +265,14 @@ class KernelSummaryTest {
     @Test
     void aRuleWithoutAHarmAsksForReviewAtTheLevelOfTheGuestCpu() {
         KernelReport report = reportOf(searched("unflushed-upgrade 2 on mmap", ""));
-        assertThat(report.resultWithAllNotes().lastLine()).isEqualTo("PASS: all is well; BlockFlushedBeforeSet needs review");
+        assertThat(report.resultWithAllNotes().lastLine())
+                .isEqualTo("PASS: all is well; BlockFlushedBeforeSet needs review");
         assertThat(report.notes())
                 .anyMatch(note -> note.topic() == Topic.REVIEW && note.text().contains("RJQQTC"))
                 .anyMatch(note -> note.text().contains("rules at BBM level 2"));
-        assertThat(reportOf(searched("", "unflushed-upgrade on mmap")).resultWithAllNotes().lastLine())
+        assertThat(reportOf(searched("", "unflushed-upgrade on mmap"))
+                        .resultWithAllNotes()
+                        .lastLine())
                 .isEqualTo("PASS: all is well");
     }
 
@@ -294,7 +302,8 @@ class KernelSummaryTest {
         KernelSummary summary = new KernelSummary();
         summary.namePatch(patch);
         GuestLimitNotes.reportMissingFeatures(summary, new Capabilities("7.3", 4096, Map.of(), false));
-        ExcusedFailureNotes.reportKnownBugs(summary, List.of(excused(Judgement.Rule.SAME_ON_BASE), excused(Judgement.Rule.OTHER_SETTINGS)));
+        ExcusedFailureNotes.reportKnownBugs(
+                summary, List.of(excused(Judgement.Rule.SAME_ON_BASE), excused(Judgement.Rule.OTHER_SETTINGS)));
         RunResult result = summary.report(List.of(TestResult.of("a", verdict, "")), context(), "")
                 .writeFileAndSummarise(context(), false);
         String terminal = String.join("\n", result.summary());

@@ -104,12 +104,17 @@ class PatchVerdictTest {
     void aHarmlessFailureStaysPrivateIfItsProgramCrashesTheBase() {
         Finding loss = new Finding(Program.parse("setup; mmap"), Failure.of(Failure.Kind.LOST_DATA, 1, "made up"));
         Judgement known = new Judgement.Known(loss, Judgement.Rule.BASE_FAILS_TOO);
-        assertThat(failures().resultWithCounterexample(new Bug(loss.signature(), known, 1, false)).detail())
+        assertThat(failures()
+                        .resultWithCounterexample(new Bug(loss.signature(), known, 1, false))
+                        .detail())
                 .contains("mmap");
-        assertThat(failures().resultWithCounterexample(new Bug(loss.signature(), known, 1, true)).detail())
+        assertThat(failures()
+                        .resultWithCounterexample(new Bug(loss.signature(), known, 1, true))
+                        .detail())
                 .doesNotContain("mmap");
 
-        TestResult blamed = failures().resultWithCounterexample(new Bug(loss.signature(), new Judgement.New(loss), 1, true));
+        TestResult blamed =
+                failures().resultWithCounterexample(new Bug(loss.signature(), new Judgement.New(loss), 1, true));
         assertThat(blamed.verdict()).isEqualTo(Verdict.FAIL);
         assertThat(blamed.detail()).doesNotContain("mmap");
         assertThat(temp.resolve("out")).doesNotExist();

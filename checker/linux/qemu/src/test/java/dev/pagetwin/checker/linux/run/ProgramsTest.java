@@ -88,7 +88,10 @@ class ProgramsTest {
         """)
     void givesEachProgramItsVerdict(String patched, String base, boolean old, String expected) {
         List<TestResult> results = new CompiledProgram("a.c", new byte[0], old)
-                .results(ProgramJudgement.of(kernel(patched), base == null ? null : kernel(base)), Set.of(), Baseline.NONE);
+                .results(
+                        ProgramJudgement.of(kernel(patched), base == null ? null : kernel(base)),
+                        Set.of(),
+                        Baseline.NONE);
         assertThat(results).extracting(TestResult::text).containsExactly(expected);
         assertThat(results.toString().contains("secret")).isEqualTo(expected.contains("secret"));
     }
@@ -112,7 +115,9 @@ class ProgramsTest {
 
     @Test
     void blamesTheSeriesOnlyForItsOwnCompileErrors() {
-        assertThat(selftests("mm/a.c", "")).extracting(CompiledProgram::isSelftestOfBase).containsExactly(false);
+        assertThat(selftests("mm/a.c", ""))
+                .extracting(CompiledProgram::isSelftestOfBase)
+                .containsExactly(false);
         assertThat(selftests("mm/a.c", "old"))
                 .extracting(CompiledProgram::isSelftestOfBase)
                 .containsExactly(true);

@@ -28,9 +28,19 @@ public class IndexTest {
         IndexBuilder builder = new IndexBuilder(FakeVm.functions(), Progress.NONE, Stop.NEVER);
         FakeSearch.of("warning made_up on mlock", null)
                 .until(unused -> false)
-                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; madvise.cold fail-nth=1", "default; fork; fork; madvise.cold")
-                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; fork; madvise.cold", "default; mprotect fail-nth=1")
-                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; munlock", "default; fork; munlock", "backing=shared; fork; munlock")
+                .make(
+                        TransitionChecks.READ_BACK_IF_PATCH_RAN,
+                        "default; madvise.cold fail-nth=1",
+                        "default; fork; fork; madvise.cold")
+                .make(
+                        TransitionChecks.READ_BACK_IF_PATCH_RAN,
+                        "default; fork; madvise.cold",
+                        "default; mprotect fail-nth=1")
+                .make(
+                        TransitionChecks.READ_BACK_IF_PATCH_RAN,
+                        "default; munlock",
+                        "default; fork; munlock",
+                        "backing=shared; fork; munlock")
                 .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; mlock", "tags=none; mlock")
                 .replaying(
                         FakeSearch.input("cold", "setup; mmap; madvise.cold; read"),
@@ -51,7 +61,8 @@ public class IndexTest {
         assertThat(INDEX.programsEntering(named("madvise.cold")))
                 .startsWith(State.parse("default; fork; madvise.cold"))
                 .noneMatch(state -> state.lastMove().hasInjectedFailure());
-        assertThat(INDEX.programsEntering(named("mprotect"))).containsExactly(State.parse("default; mprotect fail-nth=1"));
+        assertThat(INDEX.programsEntering(named("mprotect")))
+                .containsExactly(State.parse("default; mprotect fail-nth=1"));
     }
 
     @Test
@@ -65,7 +76,9 @@ public class IndexTest {
     @Test
     void aCounterexampleIsRedundantIfItPassesAndHasNoPathOfItsOwn() {
         assertThat(INDEX.redundantCounterexamples(FILES, named("madvise.cold"))).containsExactly("plain");
-        assertThat(INDEX.redundantCounterexamples(FILES, named("mmap"))).hasSize(1).doesNotContain("failing");
+        assertThat(INDEX.redundantCounterexamples(FILES, named("mmap")))
+                .hasSize(1)
+                .doesNotContain("failing");
     }
 
     @Test

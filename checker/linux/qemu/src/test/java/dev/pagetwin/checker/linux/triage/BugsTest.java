@@ -36,7 +36,10 @@ class BugsTest implements Bugs.Listener {
     void savesAndAnnouncesABugOnceAndCountsItsHits() {
         String patched = "lost-data on mlock, read";
         Bugs bugs = new Bugs(judge(patched, "", Stop.NEVER), this);
-        assertThat(bugs.add(List.of(), FORKS, runner(patched).runWithLeakCheck(FORKS).failures()))
+        assertThat(bugs.add(
+                        List.of(),
+                        FORKS,
+                        runner(patched).runWithLeakCheck(FORKS).failures()))
                 .isNull();
         for (int hits = 1; hits <= 3; hits++) {
             assertThat(bugs.add(finding(patched, LOCKS)).count()).isEqualTo(hits);

@@ -276,7 +276,8 @@ class JudgeTest {
         assertThat(rule(judge("", kernel, Stop.NEVER).judgeIfPlainlyKnown(raw))).isEqualTo(Rule.SAME_ON_BASE);
         assertThat(judge("", null, Stop.NEVER, "WARNING in g").judgeIfPlainlyKnown(raw))
                 .isNull();
-        assertThat(judge("", "", Stop.NEVER, "WARNING in f").judgeIfPlainlyKnown(raw)).isNull();
+        assertThat(judge("", "", Stop.NEVER, "WARNING in f").judgeIfPlainlyKnown(raw))
+                .isNull();
     }
 
     @ParameterizedTest
@@ -330,7 +331,8 @@ class JudgeTest {
     void aNewBugWithAKnownTitleIsBlamed(String added, String base) {
         String patched = base + "; " + added;
         Judge judge = judge(patched, base, Stop.NEVER);
-        assertThat(judge.judgeIfPlainlyKnown(finding(base, Program.parse("setup; mmap; store data=1; fork child=B; read"))))
+        assertThat(judge.judgeIfPlainlyKnown(
+                        finding(base, Program.parse("setup; mmap; store data=1; fork child=B; read"))))
                 .isNotNull();
         Judgement judgement = judge.judge(finding(patched, PROGRAM), /* shrink= */ true);
         assertThat(judgement).isEqualTo(new New(judgement.finding(), /* baseCleared= */ true));

@@ -37,7 +37,8 @@ class KnownFailuresTest {
                 .filter(failure -> !failure.mayBeSecurityBug())
                 .map(Failure::title)
                 .toList();
-        List<Path> files = Directories.filesBelow(LinuxCounterexamples.directory().resolve("known"));
+        List<Path> files =
+                Directories.filesBelow(LinuxCounterexamples.directory().resolve("known"));
         assertThat(files).isNotEmpty();
         for (Path file : files) {
             assertThat(Files.readAllLines(file).stream()

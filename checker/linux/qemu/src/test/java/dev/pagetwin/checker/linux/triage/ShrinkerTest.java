@@ -48,7 +48,9 @@ class ShrinkerTest {
         return new Finding(
                 earlier,
                 program,
-                runner(kernel).runWithLeakCheck(earlier, program, Runner.LEAK_READINGS).failure());
+                runner(kernel)
+                        .runWithLeakCheck(earlier, program, Runner.LEAK_READINGS)
+                        .failure());
     }
 
     @ParameterizedTest

@@ -116,9 +116,15 @@ class VerdictTableTest {
             new Example(
                     "INCONCLUSIVE",
                     new ReplayedChange("a", FAILURE, "1", null, /* hasBase= */ true, /* noFunctionalChange= */ true)),
-            new Example("FAIL", new ReplayedChange("a", FAILURE, "1", "2", /* hasBase= */ true, /* noFunctionalChange= */ true)),
-            new Example("PASS", new ReplayedChange("a", FAILURE, "1", "2", /* hasBase= */ true, /* noFunctionalChange= */ false)),
-            new Example("PASS", new ReplayedChange("a", FAILURE, "1", "1", /* hasBase= */ true, /* noFunctionalChange= */ true)),
+            new Example(
+                    "FAIL",
+                    new ReplayedChange("a", FAILURE, "1", "2", /* hasBase= */ true, /* noFunctionalChange= */ true)),
+            new Example(
+                    "PASS",
+                    new ReplayedChange("a", FAILURE, "1", "2", /* hasBase= */ true, /* noFunctionalChange= */ false)),
+            new Example(
+                    "PASS",
+                    new ReplayedChange("a", FAILURE, "1", "1", /* hasBase= */ true, /* noFunctionalChange= */ true)),
             new Example("FAIL", new NothingToShrink(replayed(ReplayEnd.COMPLETED))),
             new Example("INCONCLUSIVE", new NothingToShrink(replayed(ReplayEnd.NOT_APPLICABLE))),
             new Example("PASS", new ShrunkFile(Path.of("a"), 1, 2, true)),

@@ -89,7 +89,8 @@ final class ArgumentPasses {
         for (int i = 0; i < best.size(); i++) {
             if (best.ops().get(i) instanceof Raced raced) {
                 int index = i;
-                accepted |= simplerRaces(raced).stream().anyMatch(op -> best.offer(StepEdits.with(best.ops(), index, op)));
+                accepted |=
+                        simplerRaces(raced).stream().anyMatch(op -> best.offer(StepEdits.with(best.ops(), index, op)));
             }
         }
         return accepted;
@@ -133,8 +134,12 @@ final class ArgumentPasses {
         for (@Nullable Object firstValue : alternatives(best, index, first)) {
             for (@Nullable Object secondValue : alternatives(best, index, second)) {
                 boolean usesOnlyKnownIds = introducesNoId(firstValue, used) && introducesNoId(secondValue, used);
-                if (usesOnlyKnownIds && stepHasArgument(best, index, first) && stepHasArgument(best, index, second) && !best.isOutOfBudget()) {
-                    Op op = StepEdits.with(StepEdits.with(best.ops().get(index), first, firstValue), second, secondValue);
+                if (usesOnlyKnownIds
+                        && stepHasArgument(best, index, first)
+                        && stepHasArgument(best, index, second)
+                        && !best.isOutOfBudget()) {
+                    Op op = StepEdits.with(
+                            StepEdits.with(best.ops().get(index), first, firstValue), second, secondValue);
                     accepted |= best.offer(StepEdits.with(best.ops(), index, op));
                 }
             }
@@ -164,7 +169,8 @@ final class ArgumentPasses {
 
     private static List<Op> replaced(List<Op> ops, OpKind.Arg sample, @Nullable Object from, @Nullable Object to) {
         return ops.stream()
-                .map(op -> StepEdits.mapArguments(op, (arg, old) -> sameDomain(arg, sample) && Objects.equals(old, from) ? to : old))
+                .map(op -> StepEdits.mapArguments(
+                        op, (arg, old) -> sameDomain(arg, sample) && Objects.equals(old, from) ? to : old))
                 .toList();
     }
 

@@ -53,7 +53,12 @@ final class BestRun {
     /**
      * Starts with {@code ops} as the best run. Running them is the first trial, and they must have the wanted failure.
      */
-    BestRun(List<Op> ops, Trial trial, FailureIdentity wantedFailure, SimplicityRanking simplicity, ShrinkBudget budget) {
+    BestRun(
+            List<Op> ops,
+            Trial trial,
+            FailureIdentity wantedFailure,
+            SimplicityRanking simplicity,
+            ShrinkBudget budget) {
         this.trial = trial;
         this.wantedFailure = wantedFailure;
         this.simplicity = simplicity;

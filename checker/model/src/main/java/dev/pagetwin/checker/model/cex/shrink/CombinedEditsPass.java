@@ -64,7 +64,9 @@ final class CombinedEditsPass {
      */
     private static boolean tryEachRemoval(BestRun best, List<Op> edited) {
         boolean accepted = best.offer(edited);
-        List<Id> mms = StepEdits.idsUsedBy(edited).stream().filter(MmId.class::isInstance).toList();
+        List<Id> mms = StepEdits.idsUsedBy(edited).stream()
+                .filter(MmId.class::isInstance)
+                .toList();
         for (int i = 0; i < edited.size() && !best.isOutOfBudget(); i++) {
             List<Op> before = edited.subList(0, i);
             List<Op> after = edited.subList(i + 1, edited.size());

@@ -126,7 +126,9 @@ final class InsertionPass {
 
     private List<? extends @Nullable Object> values(OpKind.Arg arg, List<Id> ids, int valuesPerArgument) {
         if (!SimplicityRanking.isId(arg)) {
-            return simplicity.valuesSimplestFirst(arg).stream().limit(valuesPerArgument).toList();
+            return simplicity.valuesSimplestFirst(arg).stream()
+                    .limit(valuesPerArgument)
+                    .toList();
         }
         return ids.stream().filter(arg.type()::isInstance).toList();
     }

@@ -73,7 +73,9 @@ final class MachineShrinker {
         while (tried > tooLow && tried < valueInBestRun(dimension) && budget.hasWorkLeft()) {
             Bounds lower = boundsWith(dimension, tried);
             // skipReason() is null if the design supports a machine with these bounds.
-            boolean isAccepted = lower != null && design.skipReason(lower) == null && best.offer(best.run().fittedTo(lower));
+            boolean isAccepted = lower != null
+                    && design.skipReason(lower) == null
+                    && best.offer(best.run().fittedTo(lower));
             if (!isAccepted) {
                 tooLow = tried;
             }

@@ -36,7 +36,12 @@ public final class Minimiser {
      * @param maxSteps the length to which the run may grow when a rare system call is replaced by munmap or exit
      */
     public static MinimisedRun minimise(
-            Bounds bounds, List<Op> ops, FailureIdentity wantedFailure, Trial trial, ShrinkBudget budget, int maxSteps) {
+            Bounds bounds,
+            List<Op> ops,
+            FailureIdentity wantedFailure,
+            Trial trial,
+            ShrinkBudget budget,
+            int maxSteps) {
         SimplicityRanking simplicity = new SimplicityRanking(bounds);
         BestRun best = new BestRun(ops, trial, wantedFailure, simplicity, budget);
         ArgumentPasses arguments = new ArgumentPasses(simplicity);

@@ -99,8 +99,10 @@ final class RenumberingPasses {
             for (int end = start + 1; end <= best.size(); end++) {
                 for (Id from : StepEdits.idsUsedBy(best.ops())) {
                     for (Id to : lowerIds(from, StepEdits.idsUsedBy(best.ops()))) {
-                        accepted |= offerWithRangeChanged(best, start, end, ops -> StepEdits.withIdReplaced(ops, from, to));
-                        accepted |= offerWithRangeChanged(best, start, end, ops -> StepEdits.withIdsExchanged(ops, from, to));
+                        accepted |=
+                                offerWithRangeChanged(best, start, end, ops -> StepEdits.withIdReplaced(ops, from, to));
+                        accepted |= offerWithRangeChanged(
+                                best, start, end, ops -> StepEdits.withIdsExchanged(ops, from, to));
                     }
                 }
             }

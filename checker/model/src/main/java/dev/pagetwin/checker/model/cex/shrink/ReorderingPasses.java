@@ -24,7 +24,9 @@ final class ReorderingPasses {
             int farthest = best.isShort() ? best.size() : Math.min(best.size(), to + 2);
             for (int from = to + 1; from < Math.min(farthest, best.size()) && !best.isOutOfBudget(); from++) {
                 List<Op> ops = best.ops();
-                if (RunComplexity.compareLexicographically(simplicity.sortKey(ops.get(from)), simplicity.sortKey(ops.get(to))) < 0) {
+                if (RunComplexity.compareLexicographically(
+                                simplicity.sortKey(ops.get(from)), simplicity.sortKey(ops.get(to)))
+                        < 0) {
                     accepted |= best.offer(moved(ops, from, to));
                 }
             }

@@ -24,7 +24,8 @@ import java.util.Set;
  * @param overlaps how much the steps of different calls interleave, or 0 while that is not counted
  * @param sortKeys the sort keys of all steps, concatenated. This makes one order of independent steps the canonical one
  */
-record RunComplexity(int length, int distinctIds, long argumentWeight, int overlaps, List<Integer> sortKeys) implements Comparable<RunComplexity> {
+record RunComplexity(int length, int distinctIds, long argumentWeight, int overlaps, List<Integer> sortKeys)
+        implements Comparable<RunComplexity> {
     private static final Comparator<RunComplexity> SMALLER_FIRST = Comparator.comparingInt(RunComplexity::length)
             .thenComparingInt(RunComplexity::distinctIds)
             .thenComparingLong(RunComplexity::argumentWeight)

@@ -16,10 +16,7 @@ final class CallDecoder {
         return switch (in.readNibble()) {
             case TypeCodes.CALL_SWAPPING_IN ->
                 new Call.SwappingIn(
-                        in.readVa(),
-                        in.readSlot(),
-                        /* page= */ in.readOptionalPfn(),
-                        /* bypass= */ in.readFlag());
+                        in.readVa(), in.readSlot(), /* page= */ in.readOptionalPfn(), /* bypass= */ in.readFlag());
             case TypeCodes.CALL_RESERVING ->
                 new Call.Reserving(
                         in.readVa(),
@@ -45,21 +42,13 @@ final class CallDecoder {
                 new Call.Forking(/* child= */ MmId.of(in.readNumber()), /* next= */ in.readVa());
             case TypeCodes.CALL_ZAPPING ->
                 new Call.Zapping(
-                        /* first= */ in.readVa(),
-                        /* last= */ in.readVa(),
-                        ZapReason.values()[in.readNibble()]);
+                        /* first= */ in.readVa(), /* last= */ in.readVa(), ZapReason.values()[in.readNibble()]);
             case TypeCodes.CALL_COLLAPSING ->
                 new Call.Collapsing(
-                        in.readVa(),
-                        /* order= */ in.readNibble(),
-                        in.readPfn(),
-                        /* copied= */ in.readFlag());
+                        in.readVa(), /* order= */ in.readNibble(), in.readPfn(), /* copied= */ in.readFlag());
             case TypeCodes.CALL_COPYING ->
                 new Call.Copying(
-                        in.readVa(),
-                        /* from= */ in.readPfn(),
-                        /* to= */ in.readPfn(),
-                        /* unshare= */ in.readFlag());
+                        in.readVa(), /* from= */ in.readPfn(), /* to= */ in.readPfn(), /* unshare= */ in.readFlag());
             case TypeCodes.CALL_POKING -> new Call.Poking(in.readPfn());
             case TypeCodes.CALL_INSTALLING -> new Call.Installing(in.readVa(), in.readSlot(), in.readPfn());
             default -> throw new IllegalStateException("unknown type of call");

@@ -111,7 +111,8 @@ final class NextSliceBuilder {
             inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, /* expectedStates= */ 0);
         }
         next.chunkPositions = chunkPositions.stream().mapToLong(Long::longValue).toArray();
-        next.chunkSizes = chunks.stream().mapToInt(SegmentedRecords.Segment::recordCount).toArray();
+        next.chunkSizes =
+                chunks.stream().mapToInt(SegmentedRecords.Segment::recordCount).toArray();
         next.chunks = chunks.stream().map(SegmentedRecords.Segment::trimmed).toArray(long[][]::new);
     }
 }

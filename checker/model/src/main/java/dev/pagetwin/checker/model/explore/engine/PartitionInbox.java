@@ -71,7 +71,8 @@ final class PartitionInbox {
         // The visited keys are kept in sorted arrays, called runs. Find the arrivals that are among them, and add the
         // other arrivals as a new run.
         BitSet visited = arrivals.arrivalsFoundIn(visitedRuns);
-        next.visitedRuns[partitionIndex] = SortedRuns.withRunAppended(visitedRuns, arrivals.sortedRunWithout(visited), keyWords);
+        next.visitedRuns[partitionIndex] =
+                SortedRuns.withRunAppended(visitedRuns, arrivals.sortedRunWithout(visited), keyWords);
 
         ParentLinks links = new ParentLinks();
         SegmentedRecords unvisited = new SegmentedRecords(stateWords, CHUNK_WORDS);

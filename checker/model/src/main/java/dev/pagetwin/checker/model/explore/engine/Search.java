@@ -148,7 +148,8 @@ public final class Search {
         bytes.set(threads.stream()
                 .mapToLong(thread -> thread.slice.bytes() + thread.olderLinkBytes)
                 .sum());
-        coordinator.addLevel(threads.stream().map(thread -> thread.slice.summary()).toList());
+        coordinator.addLevel(
+                threads.stream().map(thread -> thread.slice.summary()).toList());
     }
 
     /** Looks up the parent link of a state, for the trace. */

@@ -32,7 +32,11 @@ public record SearchResult(
         List<Coverage> coverage = new ArrayList<>();
         List<String> actions = model.actions();
         for (int i = 0; i < actions.size(); i++) {
-            coverage.add(new Coverage(actions.get(i), totals.statesEnablingAction[i], totals.transitionsByAction[i], totals.newStatesByAction[i]));
+            coverage.add(new Coverage(
+                    actions.get(i),
+                    totals.statesEnablingAction[i],
+                    totals.transitionsByAction[i],
+                    totals.newStatesByAction[i]));
         }
         return new SearchResult(
                 status,

@@ -173,7 +173,8 @@ public final class Slice implements Serializable {
     public static ParentLookup.ParentLink findParentLink(byte[][] links, long position, int slices, int partitions) {
         int partition = StatePosition.partitionOf(position);
         int firstOfSlice = firstPartitionOf(ownerOfPartition(partition, slices, partitions), slices, partitions);
-        ParentLinks.Reader reader = ParentLinks.fromBytes(links[partition - firstOfSlice]).reader();
+        ParentLinks.Reader reader =
+                ParentLinks.fromBytes(links[partition - firstOfSlice]).reader();
         // The links are delta-encoded, so all earlier links must be read first.
         for (long i = StatePosition.indexOf(position); i >= 0; i--) {
             reader.next();

@@ -87,7 +87,8 @@ final class SuccessorMessage {
                 return;
             }
             long origin = words[originsOffset + nextIndex];
-            inbox.add(words, keyOffset, payloadOffset, hash, firstParent + SuccessorBatch.parentIndexOf(origin), origin);
+            inbox.add(
+                    words, keyOffset, payloadOffset, hash, firstParent + SuccessorBatch.parentIndexOf(origin), origin);
             payloadOffset += payloadLength(words, payloadOffset, payloadWords);
             nextIndex++;
         }

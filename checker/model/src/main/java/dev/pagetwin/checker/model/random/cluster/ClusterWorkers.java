@@ -64,7 +64,10 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
             RunSchedule schedule = SCHEDULES.computeIfAbsent(
                     new ScheduleKey(design, name.compare(), presets),
                     key -> new RunSchedule(
-                            design, name.compare(), PresetSelection.expandNames("--preset", presets), SeededBugRun.committed()));
+                            design,
+                            name.compare(),
+                            PresetSelection.expandNames("--preset", presets),
+                            SeededBugRun.committed()));
             List<RunBatch.BatchTotals> passed = new ArrayList<>();
             try {
                 for (RunBatch batch : batches) {

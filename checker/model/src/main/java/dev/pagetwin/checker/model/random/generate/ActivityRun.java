@@ -182,7 +182,8 @@ public final class ActivityRun {
         // Under refinement a design may allocate differently from the reference, so any of its allocations may be
         // failed.
         boolean failsAnyAllocation = run.twin().comparison().permitsDesignChoices() && random.nextBoolean();
-        Op failing = save.withTagalloc(failsAnyAllocation ? RandomGoals.randomAllocationFailure(bounds, random) : Op.Alloc.FAILS);
+        Op failing = save.withTagalloc(
+                failsAnyAllocation ? RandomGoals.randomAllocationFailure(bounds, random) : Op.Alloc.FAILS);
         boolean isEnabled = failing.guard(run.machine()) == null;
         return isEnabled && run.allows(failing) ? failing : op;
     }

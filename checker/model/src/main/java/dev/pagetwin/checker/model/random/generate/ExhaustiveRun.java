@@ -18,7 +18,8 @@ public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves {
     /** Says what these runs exhaust. */
     static String describe(List<ExhaustiveRun> runs) {
         long calls = runs.stream().filter(InterruptedRun.class::isInstance).count();
-        boolean inPairs = runs.stream().anyMatch(run -> run instanceof InterruptedRun races && races.hasDoubleInterruptions());
+        boolean inPairs =
+                runs.stream().anyMatch(run -> run instanceof InterruptedRun races && races.hasDoubleInterruptions());
         return "each failing allocation of a save; every interruption of " + calls
                 + " calls, between any two steps, by one other call"
                 + (inPairs ? " (by two, for a plain private page)" : "");

@@ -45,7 +45,8 @@ import java.util.Set;
  * @param start the state in which the victim begins
  * @param hasDoubleInterruptions whether there are also cases with two interrupting activities in a row
  */
-record InterruptedRun(Preset preset, RaceSituation situation, Start start, Activity victim, boolean hasDoubleInterruptions)
+record InterruptedRun(
+        Preset preset, RaceSituation situation, Start start, Activity victim, boolean hasDoubleInterruptions)
         implements ExhaustiveRun {
     static final MmId FIRST_MM = MmId.of(0);
 
@@ -134,7 +135,8 @@ record InterruptedRun(Preset preset, RaceSituation situation, Start start, Activ
             for (Activity second : activities.candidatesIn(between)) {
                 if (hasDoubleInterruptions && SECOND_INTERRUPTIONS.contains(second.kind())) {
                     List<Op> stepsOfBoth = new ArrayList<>(steps);
-                    Machine afterSecond = simulate(activities.begin(second, between), between, MAX_ACTIVITY_STEPS, stepsOfBoth);
+                    Machine afterSecond =
+                            simulate(activities.begin(second, between), between, MAX_ACTIVITY_STEPS, stepsOfBoth);
                     if (!afterSecond.equals(between)) {
                         interruptions.add(stepsOfBoth);
                     }

@@ -89,7 +89,8 @@ record InterruptedRunSelector(Design design) {
                     continue;
                 }
                 List<Op> uninterruptedSteps = new ArrayList<>();
-                simulate(activities.begin(victim, start.state()), start.state(), MAX_ACTIVITY_STEPS, uninterruptedSteps);
+                simulate(
+                        activities.begin(victim, start.state()), start.state(), MAX_ACTIVITY_STEPS, uninterruptedSteps);
                 boolean hasRaceWindow = uninterruptedSteps.size() > 1;
                 // Two victims with the same steps would give the same run, so only the first is added.
                 if (hasRaceWindow && seenVictimSteps.add(uninterruptedSteps)) {
@@ -119,7 +120,9 @@ record InterruptedRunSelector(Design design) {
      */
     private static boolean duplicatesFirstProcess(Activity victim, Machine start) {
         return !victim.mm().equals(InterruptedRun.FIRST_MM)
-                && start.mm(victim.mm()).ptes().equals(start.mm(InterruptedRun.FIRST_MM).ptes());
+                && start.mm(victim.mm())
+                        .ptes()
+                        .equals(start.mm(InterruptedRun.FIRST_MM).ptes());
     }
 
     /**

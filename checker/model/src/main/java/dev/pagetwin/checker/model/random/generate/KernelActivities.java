@@ -72,7 +72,8 @@ final class KernelActivities extends KernelGoals {
 
     /** Reads a slot into the swap cache. The goal has no step if the slot is null. */
     private Goal readahead(@Nullable SlotId slot) {
-        Goal read = now -> slot == null ? null : withFreeFrames(now, /* order= */ 0, frame -> new Readahead(slot, frame));
+        Goal read =
+                now -> slot == null ? null : withFreeFrames(now, /* order= */ 0, frame -> new Readahead(slot, frame));
         return read.once();
     }
 
@@ -154,7 +155,10 @@ final class KernelActivities extends KernelGoals {
     private Goal withMigrationEntries(Pfn head, Goal work) {
         // This goal takes one Unmap step for each PTE that maps the folio.
         Goal unmapEverywhere = m -> firstPossibleAtMappings(m, head, Migrate.Unmap::new);
-        return goalOfOneStep(new Migrate.Isolate(head)).then(unmapEverywhere).then(work).then(this::stepToEndMigration);
+        return goalOfOneStep(new Migrate.Isolate(head))
+                .then(unmapEverywhere)
+                .then(work)
+                .then(this::stepToEndMigration);
     }
 
     /** The next step towards unlocking any folio that a migration has locked, or null if there is no such step. */

@@ -119,7 +119,8 @@ final class OpTable {
                 tries--) {
             number = (int) ((number + STRIDE) % size);
             // The bit for this step's first argument; 0 if that argument has too many values for a bit set.
-            long firstValueBit = firstValueCount <= FirstArgumentRejections.MAX_VALUES ? 1L << (number % firstValueCount) : 0;
+            long firstValueBit =
+                    firstValueCount <= FirstArgumentRejections.MAX_VALUES ? 1L << (number % firstValueCount) : 0;
             if ((rejectedFirstValues & firstValueBit) != 0) {
                 continue;
             }

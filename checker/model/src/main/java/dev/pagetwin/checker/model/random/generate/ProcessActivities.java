@@ -64,7 +64,8 @@ final class ProcessActivities extends KernelGoals {
         return switch (kind) {
             case READ -> faultIn(mm, va, /* write= */ false, /* preferred= */ Goal.REACHED);
             case READ_BYPASSING_SWAP_CACHE -> faultIn(mm, va, /* write= */ false, now -> bypassingSwapInStep(now, mm));
-            case READ_FREEING_SLOT -> faultIn(mm, va, /* write= */ false, now -> firstPossible(now, new SwapInFree.Slot(mm)));
+            case READ_FREEING_SLOT ->
+                faultIn(mm, va, /* write= */ false, now -> firstPossible(now, new SwapInFree.Slot(mm)));
             case READ_WHOLE_FOLIO -> faultIn(mm, va, /* write= */ false, now -> largeSwapInStep(now, mm));
             case WRITE -> write(mm, va);
             case GUP_WRITE -> goalOfOneStep(new GupWrite(mm, va, /* data= */ 1));
@@ -88,7 +89,8 @@ final class ProcessActivities extends KernelGoals {
      * punching a hole at its offset.
      */
     private Goal discard(MmId mm, Va va, @Nullable Offset offset) {
-        return wholeSystemCall(mm, offset == null ? new Madvise(mm, va, /* len= */ 1, Advice.DONTNEED) : new Punch(offset));
+        return wholeSystemCall(
+                mm, offset == null ? new Madvise(mm, va, /* len= */ 1, Advice.DONTNEED) : new Punch(offset));
     }
 
     /**
@@ -162,7 +164,8 @@ final class ProcessActivities extends KernelGoals {
      */
     Goal write(MmId mm, Va va) {
         // Stg is the instruction that stores the tag of one granule.
-        Goal store = m -> firstPossible(m, new Stg(mm, va, /* granule= */ 0, unusedTag(m)), new Store(mm, va, /* data= */ 1));
+        Goal store = m ->
+                firstPossible(m, new Stg(mm, va, /* granule= */ 0, unusedTag(m)), new Store(mm, va, /* data= */ 1));
         return faultIn(mm, va, /* write= */ true, /* preferred= */ Goal.REACHED).then(store.once());
     }
 

@@ -24,7 +24,12 @@ import java.util.stream.Stream;
  *     which can take over a slot or a frame that has just been freed
  */
 record RaceSituation(
-        Memory memory, Device device, TagStorage tagStorage, Tagging tagging, NeighbourPlace neighbour, Obstacle obstacle) {
+        Memory memory,
+        Device device,
+        TagStorage tagStorage,
+        Tagging tagging,
+        NeighbourPlace neighbour,
+        Obstacle obstacle) {
     /** What the folio is: one private anonymous page, one shmem page, or an anonymous folio of two pages. */
     enum Memory {
         PRIVATE,

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.random.generate;
 
 import dev.pagetwin.checker.model.random.generate.Activities.Activity;
 import dev.pagetwin.checker.model.random.generate.Activities.Kind;
-import dev.pagetwin.checker.model.random.generate.RaceSituation.Obstacle;
 import dev.pagetwin.checker.model.random.generate.RaceSituation.NeighbourPlace;
+import dev.pagetwin.checker.model.random.generate.RaceSituation.Obstacle;
 import dev.pagetwin.checker.model.random.generate.RaceSituation.Tagging;
 import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;

@@ -131,7 +131,8 @@ final class RandomGoals extends KernelGoals {
         if (!preset.swapsOut() || (preset.isOn("migrate") && random.oneIn(3))) {
             return migrate(m.head(page));
         }
-        Supplier<Op.Alloc> sometimesFailing = () -> random.oneIn(4) ? randomAllocationFailure(m.bounds(), random) : Op.Alloc.OK;
+        Supplier<Op.Alloc> sometimesFailing =
+                () -> random.oneIn(4) ? randomAllocationFailure(m.bounds(), random) : Op.Alloc.OK;
         return swapOut(page, sometimesFailing);
     }
 
@@ -153,7 +154,8 @@ final class RandomGoals extends KernelGoals {
 
     /** Makes a range writable and tagged with mprotect. */
     private Goal enableTags(MmId mm, Va start, int pages) {
-        return goalOfOneStep(new Mprotect(mm, start, pages, Prot.RW, /* mte= */ true)).then(finishAllWork());
+        return goalOfOneStep(new Mprotect(mm, start, pages, Prot.RW, /* mte= */ true))
+                .then(finishAllWork());
     }
 
     /**

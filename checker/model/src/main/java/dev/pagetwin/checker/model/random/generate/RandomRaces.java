@@ -106,7 +106,8 @@ record RandomRaces(RandomNumbers random) {
         RacingAccess access = isLoad ? RacingAccess.LOAD : RacingAccess.STORE;
         // Most races come just before a write, since that is after all the reads on which the written value depends.
         boolean beforeWrite = !random.oneIn(6);
-        return new PteRace(access, mm, va, beforeWrite, random.nextLogUniform(beforeWrite ? MAX_RACED_WRITE : MAX_RACED_READ));
+        return new PteRace(
+                access, mm, va, beforeWrite, random.nextLogUniform(beforeWrite ? MAX_RACED_WRITE : MAX_RACED_READ));
     }
 
     private PteRace raceWithLocklessReader(MmId mm, Va va, int ptesPerBlock) {

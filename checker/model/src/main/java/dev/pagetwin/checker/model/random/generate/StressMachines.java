@@ -81,7 +81,8 @@ final class StressMachines {
         if (hasDynamicTagStorage) {
             paths.addAll(Set.of("batch", "tagged-alloc"));
         }
-        Preset preset = new Preset(StressSize.PRESET_NAME_PREFIX + name, "real sizes", bounds, paths, EXCLUDED_OPERATIONS);
+        Preset preset =
+                new Preset(StressSize.PRESET_NAME_PREFIX + name, "real sizes", bounds, paths, EXCLUDED_OPERATIONS);
         return new StressSize(preset, pages, steps);
     }
 

@@ -150,8 +150,8 @@ final class WeightedStepDraw {
             return random.oneIn(CLOSES_ONE_IN);
         }
         Outcome outcome = op.step(m);
-        boolean hasEffect = outcome.result() instanceof Result.Failed
-                || !outcome.machine().equals(m);
+        boolean hasEffect =
+                outcome.result() instanceof Result.Failed || !outcome.machine().equals(m);
         return hasEffect || random.oneIn(UNCHANGED_ONE_IN);
     }
 }

@@ -77,14 +77,16 @@ final class BulkMix {
         Bounds bounds =
                 ModelSize.isLarge(whole) ? whole.withSizes(MMS, VAS, SLOTS).withPages(FRAMES) : whole;
         RandomBulkCalls draws = new RandomBulkCalls(bounds, RandomBulkCalls.ArgumentPool.anywhere(bounds), random);
-        Generator.RandomRun steps = new Generator(SuiteRuns.presetWithAllOperations("bulk-mix", bounds)).randomRun(random.nextLong());
+        Generator.RandomRun steps =
+                new Generator(SuiteRuns.presetWithAllOperations("bulk-mix", bounds)).randomRun(random.nextLong());
         Cleanup cleanup = Cleanup.of(run);
         leaveStaleTags(run, bounds, random);
         int privatePages = bounds.vas() - random.nextInt(OFFSETS + 1);
         fillWithPrivateMemory(run, bounds, privatePages, random);
         fillWithShmem(run, Va.of(privatePages), VAS - privatePages, random);
         for (int round = 0; round < ROUNDS; round++) {
-            steps.takeSteps(run, random.nextInt(6), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
+            steps.takeSteps(
+                    run, random.nextInt(6), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
             if (random.nextBoolean()) {
                 cleanup.finishCalls();
             }

@@ -35,7 +35,8 @@ final class FastLoopCheck {
     }
 
     static Bounds machine(RandomNumbers random) {
-        Profile profile = RandomBulkCalls.randomSwapProfile(random).withTagHandling(Profile.SaveAt.WRITEBACK, /* scrubs= */ false);
+        Profile profile = RandomBulkCalls.randomSwapProfile(random)
+                .withTagHandling(Profile.SaveAt.WRITEBACK, /* scrubs= */ false);
         return new Bounds(
                 /* mms= */ 2,
                 /* vas= */ 3 * MOST_PAGES,
@@ -79,7 +80,8 @@ final class FastLoopCheck {
         boolean movesUp = random.nextBoolean();
         Va source = movesUp ? start : start.plus(1);
         Va destination = movesUp ? start.plus(2) : start;
-        callAndExpectFastLoop(new Bulk.Mremap(MM, source, /* len= */ 2, /* size= */ 1, destination), FastLoop.ZAP, /* ptes= */ 2);
+        callAndExpectFastLoop(
+                new Bulk.Mremap(MM, source, /* len= */ 2, /* size= */ 1, destination), FastLoop.ZAP, /* ptes= */ 2);
         callAndExpectFastLoop(new Bulk.Munmap(MM, start.plus(3), pages - 3), FastLoop.ZAP, pages - 3);
     }
 

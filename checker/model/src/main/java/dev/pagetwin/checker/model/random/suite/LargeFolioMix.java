@@ -98,7 +98,8 @@ final class LargeFolioMix {
         this.random = random;
         this.cleanup = Cleanup.of(run);
         this.goals = new KernelGoals(bounds, run::allows);
-        this.randomSteps = new Generator(SuiteRuns.presetWithAllOperations("large-folios", bounds)).randomRun(random.nextLong());
+        this.randomSteps =
+                new Generator(SuiteRuns.presetWithAllOperations("large-folios", bounds)).randomRun(random.nextLong());
         this.order = bounds.order();
         this.folioPages = 1 << order;
     }
@@ -173,7 +174,8 @@ final class LargeFolioMix {
         } else if (preparation == Preparation.SWAP_OUT_AND_IN) {
             // Give one page of the folio tags, and perhaps make it read-only. Then split the PMD mappings in all
             // processes, swap the folio out, and swap it in again.
-            cleanup.makeCall(new Mprotect(mm, va, /* len= */ 1, random.pick(List.of(Prot.RW, Prot.RO)), /* mte= */ true));
+            cleanup.makeCall(
+                    new Mprotect(mm, va, /* len= */ 1, random.pick(List.of(Prot.RW, Prot.RO)), /* mte= */ true));
             for (MmId owner : run.machine().mms().keys()) {
                 run.takeIfEnabled(new Pmd.Split(owner, first, /* freeze= */ false));
             }

@@ -95,10 +95,13 @@ final class RandomSuiteParts {
         // These designs write tags to swap with the data, store a uniform page without an allocation, or restore tags
         // in the swap cache. They may differ from the reference, so they are compared by refinement.
         for (Design design : List.of(StoreDesign.WITH_DATA, StoreDesign.INLINE, Mte2020Design.CACHED)) {
-            runs.addReplaysAndSample(RunSchedule.forPresetsMatching(design, Compare.REFINEMENT, SWAPS), /* count= */ 30);
+            runs.addReplaysAndSample(
+                    RunSchedule.forPresetsMatching(design, Compare.REFINEMENT, SWAPS), /* count= */ 30);
         }
-        runs.addReplaysAndSample(RunSchedule.forPresetsMatching(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), /* count= */ 200);
-        runs.addReplaysAndSample(RunSchedule.forPresetsMatching(AdiDesign.REPAIRED, Compare.REFINEMENT, SWAPS), /* count= */ 60);
+        runs.addReplaysAndSample(
+                RunSchedule.forPresetsMatching(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), /* count= */ 200);
+        runs.addReplaysAndSample(
+                RunSchedule.forPresetsMatching(AdiDesign.REPAIRED, Compare.REFINEMENT, SWAPS), /* count= */ 60);
         // The MTE swap patch series of 2020, with its fixes, is correct only for the kernel of its time, which frees a
         // swap slot after it has set the PTE. So it runs only in these presets.
         List<Preset> presetsOf2020 = Stream.of("tiny-swap", "swap+fork+migration@linux-5.10", "swapoff+shmem")
@@ -114,7 +117,8 @@ final class RandomSuiteParts {
      * a variant without PTE batching.
      */
     static void contpte(SuiteRuns runs) {
-        runs.addReplaysAndSample(comparingFullState(ContpteDesign.MERGED, HAS_CONTPTE), /* count= */ 300, CONTPTE_STRESS_RUNS);
+        runs.addReplaysAndSample(
+                comparingFullState(ContpteDesign.MERGED, HAS_CONTPTE), /* count= */ 300, CONTPTE_STRESS_RUNS);
         runs.addReplaysAndSample(comparingFullState(ContpteDesign.BBML3, HAS_CONTPTE), /* count= */ 75);
         runs.addReplaysAndSample(comparingFullState(ContpteDesign.PER_PAGE, HAS_CONTPTE), /* count= */ 36);
     }
@@ -165,7 +169,8 @@ final class RandomSuiteParts {
                 layout(Claim.ON_DEMAND, lowerOfTwo, upperOfTwo),
                 layout(Claim.WHEN_TAGGED, ordinary),
                 layout(Claim.ALWAYS, ordinary));
-        runs.addFirstRuns(new RunSchedule(Reference.MTE, Compare.STATE, layouts, /* bugRuns= */ List.of()), /* count= */ 100);
+        runs.addFirstRuns(
+                new RunSchedule(Reference.MTE, Compare.STATE, layouts, /* bugRuns= */ List.of()), /* count= */ 100);
     }
 
     /** A small machine with these regions of dynamic tag storage, and this policy for when a page gets its storage. */
@@ -179,34 +184,43 @@ final class RandomSuiteParts {
                 /* tags= */ 3,
                 /* data= */ 2,
                 Profile.DEFAULT.withClaim(claim));
-        return SuiteRuns.presetWithAllOperations("tag-layout", bounds.withOrder(2).withOffsets(2).withRegions(List.of(regions)));
+        return SuiteRuns.presetWithAllOperations(
+                "tag-layout", bounds.withOrder(2).withOffsets(2).withRegions(List.of(regions)));
     }
 
     static void hookAdapters(SuiteRuns runs) {
         // Each class of hooks here is a correct sample design. BufferHooks saves tags in kernel buffers.
         Design buffers = loadHooks(BufferHooks.class);
-        runs.addReplaysAndSample(RunSchedule.forPresetsMatching(buffers, Compare.REFINEMENT, EVERY_PRESET), /* count= */ 40);
+        runs.addReplaysAndSample(
+                RunSchedule.forPresetsMatching(buffers, Compare.REFINEMENT, EVERY_PRESET), /* count= */ 40);
         runs.addScriptedRuns("bulk-mix", buffers, /* count= */ 30, BulkMix::machine, BulkMix::run);
         // FoldingHooks implements contpte, and MteScrubbing zeroes the tags of every zeroed page.
         runs.addReplaysAndSample(
-                RunSchedule.forPresetsMatching(loadHooks(FoldingHooks.class), Compare.REFINEMENT, HAS_CONTPTE), /* count= */ 60);
-        runs.addReplaysAndSample(RunSchedule.forPresetsMatching(loadHooks(MteScrubbing.class), Compare.REFINEMENT, SWAPS), /* count= */ 10);
+                RunSchedule.forPresetsMatching(loadHooks(FoldingHooks.class), Compare.REFINEMENT, HAS_CONTPTE),
+                /* count= */ 60);
+        runs.addReplaysAndSample(
+                RunSchedule.forPresetsMatching(loadHooks(MteScrubbing.class), Compare.REFINEMENT, SWAPS),
+                /* count= */ 10);
         // The last two designs manage tag storage. The eager design releases a block with its last page, and the lazy
         // design keeps the block until data needs it.
         runs.addReplaysAndSample(
-                RunSchedule.forPresetsMatching(loadHooks(EagerBlockHooks.class), Compare.STATE, HAS_TAG_STORAGE), /* count= */ 30);
+                RunSchedule.forPresetsMatching(loadHooks(EagerBlockHooks.class), Compare.STATE, HAS_TAG_STORAGE),
+                /* count= */ 30);
         Design lazyBlocks = loadHooks(LazyBlockHooks.class);
-        runs.addRunsWithSnapshots(RunSchedule.forPresetsMatching(lazyBlocks, Compare.REFINEMENT, HAS_TAG_STORAGE), /* count= */ 80);
+        runs.addRunsWithSnapshots(
+                RunSchedule.forPresetsMatching(lazyBlocks, Compare.REFINEMENT, HAS_TAG_STORAGE), /* count= */ 80);
         // Compare.PROGRESS checks after each step that all memory can be freed. Only that check reclaims all unused
         // blocks of tag storage at once, so it needs a few runs too.
-        runs.addFirstRuns(RunSchedule.forPresetsMatching(lazyBlocks, Compare.PROGRESS, HAS_TAG_STORAGE), /* count= */ 4);
+        runs.addFirstRuns(
+                RunSchedule.forPresetsMatching(lazyBlocks, Compare.PROGRESS, HAS_TAG_STORAGE), /* count= */ 4);
     }
 
     static void hookCalls(SuiteRuns runs) {
         // TrackingHooks keeps a copy of the state, which it updates only from the arguments of its hooks. A missing
         // call or a wrong argument makes that copy differ from the specification.
         Design tracking = loadHooks(TrackingHooks.class);
-        runs.addReplaysAndSample(RunSchedule.forPresetsMatching(tracking, Compare.REFINEMENT, EVERY_PRESET), /* count= */ 200);
+        runs.addReplaysAndSample(
+                RunSchedule.forPresetsMatching(tracking, Compare.REFINEMENT, EVERY_PRESET), /* count= */ 200);
         runs.addScriptedRuns("large-folios", tracking, /* count= */ 40, LargeFolioMix::machine, LargeFolioMix::run);
         runs.addScriptedRuns("bulk-mix", tracking, /* count= */ 60, BulkMix::machine, BulkMix::run);
         runs.addScriptedRuns("bulk-edges", tracking, /* count= */ 10, BulkEdges::machine, BulkEdges::run);
@@ -217,10 +231,12 @@ final class RandomSuiteParts {
         for (Design store : STORES) {
             runs.addScriptedRuns("bulk-mix", store, /* count= */ 15, BulkMix::machine, BulkMix::run);
         }
-        runs.addRunsWithSnapshots(RunSchedule.forPresetsMatching(Mte2020Design.CACHED, Compare.REFINEMENT, SWAPS), /* count= */ 60);
+        runs.addRunsWithSnapshots(
+                RunSchedule.forPresetsMatching(Mte2020Design.CACHED, Compare.REFINEMENT, SWAPS), /* count= */ 60);
         runs.addScriptedRuns("bulk-mix", Mte2020Design.CACHED, /* count= */ 30, BulkMix::machine, BulkMix::run);
         runs.addRunsWithSnapshots(comparingFullState(ContpteDesign.MERGED, HAS_CONTPTE), /* count= */ 30);
-        runs.addRunsWithSnapshots(RunSchedule.forPresetsMatching(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), /* count= */ 60);
+        runs.addRunsWithSnapshots(
+                RunSchedule.forPresetsMatching(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), /* count= */ 60);
     }
 
     private static int folioPages(Bounds bounds) {

@@ -59,7 +59,8 @@ final class ScriptedSuiteParts {
     }
 
     static void largeFolios(SuiteRuns runs) {
-        runs.addScriptedRuns("large-folios", Reference.MTE, /* count= */ 200, LargeFolioMix::machine, LargeFolioMix::run);
+        runs.addScriptedRuns(
+                "large-folios", Reference.MTE, /* count= */ 200, LargeFolioMix::machine, LargeFolioMix::run);
     }
 
     static void sizeThresholds(SuiteRuns runs) {
@@ -73,15 +74,26 @@ final class ScriptedSuiteParts {
         }
         // Some data structures change their form above a size, such as from an array to a hash table. The machines of
         // SizeThresholdScripts lie just above these sizes.
-        runs.addScriptedRuns("slab-of-tags", Reference.MTE, /* count= */ 8, SizeThresholdScripts::slabOfTags, BulkMix::run);
+        runs.addScriptedRuns(
+                "slab-of-tags", Reference.MTE, /* count= */ 8, SizeThresholdScripts::slabOfTags, BulkMix::run);
         runs.addScriptedRuns(
                 "slab-of-tags",
                 Reference.MTE,
                 /* count= */ 1,
                 BulkStress.machine(SizeThresholdScripts.FRAMES_FOR_SLAB, SizeThresholdScripts.GRANULES_64K),
                 BulkStress::run);
-        runs.addScriptedRuns("many-ptes", Reference.MTE, /* count= */ 1, SizeThresholdScripts::manyPtes, SizeThresholdScripts::shareAndPin);
-        runs.addScriptedRuns("wide-counts", Reference.MTE, /* count= */ 1, SizeThresholdScripts::wideCounts, SizeThresholdScripts::shareWidely);
+        runs.addScriptedRuns(
+                "many-ptes",
+                Reference.MTE,
+                /* count= */ 1,
+                SizeThresholdScripts::manyPtes,
+                SizeThresholdScripts::shareAndPin);
+        runs.addScriptedRuns(
+                "wide-counts",
+                Reference.MTE,
+                /* count= */ 1,
+                SizeThresholdScripts::wideCounts,
+                SizeThresholdScripts::shareWidely);
     }
 
     private static void addBulkStress(SuiteRuns runs, Design store, int count, int pages, int granules) {

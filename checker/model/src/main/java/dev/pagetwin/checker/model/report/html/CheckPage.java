@@ -119,12 +119,18 @@ public final class CheckPage {
                     failures);
         }
         List<List<String>> rows = new ArrayList<>();
-        report.replayed().isReproducedByBugId().forEach((bug, caught) -> rows.add(List.of(bug, caught ? "caught" : "not caught")));
+        report.replayed()
+                .isReproducedByBugId()
+                .forEach((bug, caught) -> rows.add(List.of(bug, caught ? "caught" : "not caught")));
         int filesAsExpected = report.replayed().filesAsExpected();
         String note = filesAsExpected + " of " + report.replayed().filesReplayed()
                 + " committed counterexamples gave the expected result.";
         return new Section(
-                "Seeded bugs caught by committed counterexamples", note, SharedSections.NO_CHART, List.of("bug", "by its file"), rows);
+                "Seeded bugs caught by committed counterexamples",
+                note,
+                SharedSections.NO_CHART,
+                List.of("bug", "by its file"),
+                rows);
     }
 
     private static Section presetsSection(CheckReport report) {
@@ -136,6 +142,10 @@ public final class CheckPage {
                         Plots.withCommas(row.perSecond())))
                 .toList();
         return new Section(
-                "Presets", SharedSections.NO_NOTE, SharedSections.NO_CHART, List.of("preset", ">steps", ">runs", ">steps per second"), rows);
+                "Presets",
+                SharedSections.NO_NOTE,
+                SharedSections.NO_CHART,
+                List.of("preset", ">steps", ">runs", ">steps per second"),
+                rows);
     }
 }

@@ -80,7 +80,8 @@ public final class ExplorePage {
     private static Section operationsByPresetSection(ExploreReport report) {
         // Each preset's taken() maps an operation to how often it ran. Add these counts up over all presets.
         Map<String, Long> totals = new TreeMap<>();
-        report.rows().forEach(row -> row.countsByOperation().forEach((name, count) -> totals.merge(name, count, Long::sum)));
+        report.rows()
+                .forEach(row -> row.countsByOperation().forEach((name, count) -> totals.merge(name, count, Long::sum)));
         List<String> presets = report.rows().stream()
                 .map(row -> row.settings().preset().name())
                 .toList();
@@ -89,7 +90,9 @@ public final class ExplorePage {
             List<Plots.Cell> line = new ArrayList<>();
             for (String op : totals.keySet()) {
                 line.add(operationCell(
-                        row.settings().preset().name(), op, row.countsByOperation().get(op)));
+                        row.settings().preset().name(),
+                        op,
+                        row.countsByOperation().get(op)));
             }
             cells.add(line);
         }

@@ -121,7 +121,13 @@ public final class Plots {
             double filledWidth = scale * logScale(pair.after());
             double baseline = top + TEXT_HEIGHT;
             svg.text("", NAMES_WIDTH - NAME_GAP, baseline, "end", name);
-            svg.rect("bar-a", NAMES_WIDTH, top + PADDING, filledWidth, BAR_HEIGHT, name + ": " + withCommas(pair.after()));
+            svg.rect(
+                    "bar-a",
+                    NAMES_WIDTH,
+                    top + PADDING,
+                    filledWidth,
+                    BAR_HEIGHT,
+                    name + ": " + withCommas(pair.after()));
             svg.rect("bar-b", NAMES_WIDTH, top + PADDING, outlineWidth, BAR_HEIGHT, "");
             String valueText = withCommas(pair.before()) + " → " + withCommas(pair.after());
             svg.text(

@@ -45,7 +45,8 @@ public final class RejectedStepAdvice {
         List<String> unfinished = Finishing.unfinished(machine);
         boolean waits = (reason != null && WAITING.contains(reason)) || isInBusyProcess(op, machine);
         if (waits && !unfinished.isEmpty()) {
-            return "in progress: " + String.join(", ", unfinished) + "; add '" + FinishKeyword.WORD + "' before this step";
+            return "in progress: " + String.join(", ", unfinished) + "; add '" + FinishKeyword.WORD
+                    + "' before this step";
         }
         List<String> faults = missingFaults(op, machine);
         if (faults.isEmpty()) {

@@ -75,7 +75,10 @@ public final class StepFile {
     public static StepFile parse(String name, byte[] bytes) throws CexException {
         if (bytes.length > CexLimits.MAX_FILE_BYTES) {
             throw new CexException(
-                    name, /* line= */ 1, /* column= */ 1, "the file has more than " + CexLimits.MAX_FILE_BYTES + " bytes");
+                    name,
+                    /* line= */ 1,
+                    /* column= */ 1,
+                    "the file has more than " + CexLimits.MAX_FILE_BYTES + " bytes");
         }
         StepSettings settings = new StepSettings(name);
         List<WrittenLine> steps = new ArrayList<>();

@@ -31,7 +31,8 @@ final class StepFileLines {
         for (String row : new String(bytes, StandardCharsets.UTF_8).lines().toList()) {
             number++;
             String withoutComment = row.split("#", 2)[0];
-            String text = CexTextRules.printable(withoutComment.replace('\t', ' ').stripTrailing());
+            String text =
+                    CexTextRules.printable(withoutComment.replace('\t', ' ').stripTrailing());
             // A separator after the first step starts the footer. A separator before the first step is skipped.
             if (text.equals(SEPARATOR) && !lines.stream().allMatch(StepFileLines::isSetting)) {
                 break;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.model.cex.BoundsReader;
 import dev.pagetwin.checker.model.cex.CexException;
-import dev.pagetwin.checker.model.cex.Line;
 import dev.pagetwin.checker.model.cex.CexPrinter;
+import dev.pagetwin.checker.model.cex.Line;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.spec.Bounds;
@@ -150,8 +150,8 @@ final class StepSettings {
      */
     private WordCursor completedLine(List<String> keys, Map<String, Word> given, Map<String, String> defaults) {
         StringBuilder text = new StringBuilder();
-        List<Line.Piece> pieces =
-                new ArrayList<>(List.of(new Line.Piece(/* offset= */ 0, /* lineNumber= */ 1, /* charactersBefore= */ 0)));
+        List<Line.Piece> pieces = new ArrayList<>(
+                List.of(new Line.Piece(/* offset= */ 0, /* lineNumber= */ 1, /* charactersBefore= */ 0)));
         for (String key : keys) {
             Word word = given.get(key);
             if (word != null) {

@@ -42,7 +42,9 @@ public final class Transcript {
         this.twin = run.twin();
         Bounds bounds = twin.machine().bounds();
         text.append("bounds ").append(CexPrinter.formatBounds(bounds)).append('\n');
-        text.append("profile ").append(CexPrinter.formatProfile(bounds.profile())).append('\n');
+        text.append("profile ")
+                .append(CexPrinter.formatProfile(bounds.profile()))
+                .append('\n');
     }
 
     /** Records each step of a run that has just begun, until {@link #stopAndGetText} is called. */

@@ -70,10 +70,12 @@ final class FinishingSteps {
         }
         Op op = null;
         if (chooser.batchesPtes()) {
-            op = chooser.firstPossible(m, new Batch.Zap(mm), new Batch.Fork(mm), new Batch.Move(mm), new Batch.Protect(mm));
+            op = chooser.firstPossible(
+                    m, new Batch.Zap(mm), new Batch.Fork(mm), new Batch.Move(mm), new Batch.Protect(mm));
         }
         if (op == null) {
-            op = chooser.firstPossible(m, CHOICELESS_CALL_STEPS.computeIfAbsent(mm, FinishingSteps::choicelessCallSteps));
+            op = chooser.firstPossible(
+                    m, CHOICELESS_CALL_STEPS.computeIfAbsent(mm, FinishingSteps::choicelessCallSteps));
         }
         if (op == null && chooser.bypassesSwapCache()) {
             op = chooser.withFreeFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
@@ -139,7 +141,8 @@ final class FinishingSteps {
     /** The next step towards unlocking a folio, or null. */
     static @Nullable Op ofFolio(StepChooser chooser, Machine m, Pfn head) {
         if (m.folio(head).lock() != FolioLock.MIGRATION) {
-            return chooser.firstPossible(m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
+            return chooser.firstPossible(
+                    m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
         }
         if (m.folio(head).copyUncommitted()) {
             // A destination exists, but has not replaced the folio yet. Commit the migration if that would succeed, and

@@ -22,7 +22,6 @@ import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -107,7 +106,9 @@ public class KernelGoals extends StepChooser {
         // The page is present, so this is a write to a read-only PTE: reuse the page, whether a PTE or a PMD maps it,
         // or else copy it.
         Op reuse = firstPossible(m, new Cow.Reuse(mm, va), new Pmd.Reuse(mm, va));
-        return reuse != null ? reuse : withFreeFrames(m, ORDER_0, page -> new Cow.Copy(mm, va, page, /* busy= */ false));
+        return reuse != null
+                ? reuse
+                : withFreeFrames(m, ORDER_0, page -> new Cow.Copy(mm, va, page, /* busy= */ false));
     }
 
     /** Writes a folio to swap, and frees it. */
@@ -153,8 +154,9 @@ public class KernelGoals extends StepChooser {
     /** Moves a folio to other frames. */
     public Goal migrate(Pfn page) {
         // The step that copies the folio into free frames of the same order.
-        Goal copy = m ->
-                m.free(page) ? null : withFreeFrames(m, m.folio(page).order(), to -> new Migrate.Copy(m.head(page), to));
+        Goal copy = m -> m.free(page)
+                ? null
+                : withFreeFrames(m, m.folio(page).order(), to -> new Migrate.Copy(m.head(page), to));
         // Unmap the folio, take the copy step a single time, and then finish the migration.
         return unmapForMigration(page).then(copy.once()).then(finishAllWork());
     }
@@ -162,7 +164,8 @@ public class KernelGoals extends StepChooser {
     /** Replaces the PTEs of a folio by migration entries. */
     public Goal unmapForMigration(Pfn page) {
         // Isolate the folio, and then unmap one PTE after the other.
-        return goalOfOneStep(new Migrate.Isolate(page)).then(m -> firstPossibleAtMappings(m, m.head(page), Migrate.Unmap::new));
+        return goalOfOneStep(new Migrate.Isolate(page))
+                .then(m -> firstPossibleAtMappings(m, m.head(page), Migrate.Unmap::new));
     }
 
     /** Finishes every call, and unlocks every folio. A running swapoff is left running. */

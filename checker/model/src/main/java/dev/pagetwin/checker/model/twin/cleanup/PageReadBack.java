@@ -12,7 +12,6 @@ import dev.pagetwin.spec.op.catalog.Finishing;
 import dev.pagetwin.spec.op.fork.Unpin;
 import dev.pagetwin.spec.op.shmem.Punch;
 import dev.pagetwin.spec.op.shmem.Shmem;
-import dev.pagetwin.spec.op.vma.Mmap;
 import dev.pagetwin.spec.op.vma.Mprotect;
 import dev.pagetwin.spec.op.vma.Munlock;
 import dev.pagetwin.spec.op.vma.Munmap;
@@ -50,7 +49,8 @@ final class PageReadBack {
 
     /** Reads the pages of all VMAs. Returns the offsets of the shmem file's pages that were not read in this way. */
     List<Offset> readMappedPages() {
-        List<Offset> unreadShmem = new ArrayList<>(run.machine().file().entries().keys());
+        List<Offset> unreadShmem =
+                new ArrayList<>(run.machine().file().entries().keys());
         // The resident pages come first, since they may have to make room for the others.
         readMappings(/* inSwap= */ false, unreadShmem);
         readMappings(/* inSwap= */ true, unreadShmem);

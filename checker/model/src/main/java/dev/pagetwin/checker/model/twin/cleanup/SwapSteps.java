@@ -43,19 +43,26 @@ final class SwapSteps {
         Folio folio = m.folio(head);
         if (folio.lock() == FolioLock.PAGEOUT) {
             Op unmap = chooser.firstPossibleAtMappings(m, head, Pageout.Unmap::new);
-            return unmap != null ? unmap : chooser.withFreeSlots(m, ORDER_0, slot -> new Pageout.Writepage(head, slot, OK));
+            return unmap != null
+                    ? unmap
+                    : chooser.withFreeSlots(m, ORDER_0, slot -> new Pageout.Writepage(head, slot, OK));
         }
         if (folio.lock() == FolioLock.RECLAIM) {
             // Both steps are enabled only once the last PTE is unmapped.
             Op writeOrDrop =
                     folio.dirty() ? new Reclaim.Writeback(head, OK) : new Reclaim.Drop(head, /* busy= */ false);
             Op afterUnmap = chooser.firstPossible(m, writeOrDrop);
-            return afterUnmap != null ? afterUnmap : chooser.firstPossibleAtMappings(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
+            return afterUnmap != null
+                    ? afterUnmap
+                    : chooser.firstPossibleAtMappings(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
         }
         // The folio is not isolated yet. A write to swap that is in progress must end first. If no step applies, the
         // folio is anonymous and not in the swap cache, and needs swap slots.
-        Op isolate = chooser.firstPossible(m, new Reclaim.EndWriteback(head), new Reclaim.Isolate(head), new Pageout.Isolate(head));
-        return isolate != null ? isolate : chooser.withFreeSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
+        Op isolate = chooser.firstPossible(
+                m, new Reclaim.EndWriteback(head), new Reclaim.Isolate(head), new Pageout.Isolate(head));
+        return isolate != null
+                ? isolate
+                : chooser.withFreeSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
     }
 
     /** The next step by which a swapoff brings back the page at an address, or null. */
@@ -85,7 +92,8 @@ final class SwapSteps {
                 return op;
             }
         }
-        Op[] finishSteps = m.bounds().deviceIds().stream().map(Swapoff.Finish::new).toArray(Op[]::new);
+        Op[] finishSteps =
+                m.bounds().deviceIds().stream().map(Swapoff.Finish::new).toArray(Op[]::new);
         return chooser.firstPossible(m, finishSteps);
     }
 

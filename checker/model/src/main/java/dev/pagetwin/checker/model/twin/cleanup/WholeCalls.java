@@ -98,7 +98,8 @@ final class WholeCalls {
         if (!isDone && !run.isOver() && !run.wasRestricted()) {
             throw new IllegalStateException("the cleanup of a run cannot " + task + " after step "
                     + run.ops().size() + ", in " + run.machine().bounds() + "; left: "
-                    + String.join(", ", listLeftOver(run.machine())) + ". A step is missing in KernelGoals or Teardown");
+                    + String.join(", ", listLeftOver(run.machine()))
+                    + ". A step is missing in KernelGoals or Teardown");
         }
     }
 

@@ -50,9 +50,11 @@ final class HarmFinder {
             "NoLostData", new OwnStore("the data that {0} stored at {1} is lost", Set.of(Kind.DATA)),
             "NoLostTags", new OwnStore("the tags that {0} stored at {1} are lost", Set.of(Kind.TAGS)),
             "EmptyEntryReadsZero", new OwnStore("the page that {0} stored to at {1} is gone", StoreHistory.ANY_KIND),
-            "ZeroPageReadsZero", new OwnStore("{0} reads zeroes at {1} where it stored something", StoreHistory.ANY_KIND),
+            "ZeroPageReadsZero",
+                    new OwnStore("{0} reads zeroes at {1} where it stored something", StoreHistory.ANY_KIND),
             "OnlyLazyFreeIsDiscardable",
-                    new OwnStore("the content that {0} stored at {1} is lost under memory pressure", StoreHistory.ANY_KIND));
+                    new OwnStore(
+                            "the content that {0} stored at {1} is lost under memory pressure", StoreHistory.ANY_KIND));
 
     /** What a process reads wrongly, by the name of the invariant that it breaks. */
     private static final Map<String, Kind> WRONG_READS =

@@ -281,8 +281,8 @@ public final class ImpactRun {
                 return HarmFinder.livelock(Ops.kindOf(ops.get(ops.size() - 1)).name());
             }
             // Two failures count as the same result, even with different errnos.
-            boolean bothFailed =
-                    ValueText.parseResult(implResult) instanceof Result.Failed && twin.result() instanceof Result.Failed;
+            boolean bothFailed = ValueText.parseResult(implResult) instanceof Result.Failed
+                    && twin.result() instanceof Result.Failed;
             boolean sameResult = implResult.equals(expected) || bothFailed;
             Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
             return RiskFinder.findRisk(beforeLastStep, twin.machine(), now, impl.accounting(now), stores, sameResult);

@@ -34,7 +34,12 @@ final class RiskFinder {
      *     and are not compared
      */
     static @Nullable Harm findRisk(
-            Machine before, Machine expected, Machine after, Accounting accounting, StoreHistory stores, boolean sameResult) {
+            Machine before,
+            Machine expected,
+            Machine after,
+            Accounting accounting,
+            StoreHistory stores,
+            boolean sameResult) {
         for (Invariant invariant : Invariants.ALL) {
             // risk() is the template for a violation that may lead to a loss. It is empty if there is no such danger.
             Place place = invariant.risk().isEmpty() ? null : HarmFinder.firstViolation(invariant, after, accounting);
@@ -99,8 +104,8 @@ final class RiskFinder {
                 // in swap. That amounts to treating the page as clean.
                 boolean countsAsClean = actual == null ? pte instanceof Pte.Swap : !isDirty(after, actual);
                 if (mustBeDirty && countsAsClean) {
-                    boolean wasStoredByProcess =
-                            expected.mm(id).vmas().has(va) && stores.hasStoredContent(StoreHistory.ANY_KIND, id, va, expected.stored(id, va));
+                    boolean wasStoredByProcess = expected.mm(id).vmas().has(va)
+                            && stores.hasStoredContent(StoreHistory.ANY_KIND, id, va, expected.stored(id, va));
                     Harm.Event event = wasStoredByProcess
                             ? disagreement("the content that ", id, " stored at ", va, " is wrongly marked clean")
                             : disagreement("the content of ", id, " at ", va, " is wrongly marked clean");

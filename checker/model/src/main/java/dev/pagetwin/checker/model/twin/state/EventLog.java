@@ -108,7 +108,8 @@ public final class EventLog implements HardwareListener {
             events.add(event);
             // An event for several pages is the write of a PMD, which belongs to no contpte block.
             if (ptes.usesContpte() && event instanceof HardwareEvent.PteWritten written && written.pages() == 1) {
-                boolean isFirstWriteToBlock = blocksSeen.add(PteAbstraction.blockNumber(bounds, written.mm(), written.va()));
+                boolean isFirstWriteToBlock =
+                        blocksSeen.add(PteAbstraction.blockNumber(bounds, written.mm(), written.va()));
                 // The block is null too if its process has exited.
                 HardwareEvent block = isFirstWriteToBlock ? ptes.blockAround(written) : null;
                 if (block != null) {

@@ -67,7 +67,8 @@ final class MmAbstraction {
         int index = va.index();
         return Objects.equals(vma(mm, index), specified.vmas().get(va))
                 && Objects.equals(pin(mm, index), specified.pins().get(va))
-                && Objects.equals(pmdMapping(mm, index, spec), specified.leaves().get(va));
+                && Objects.equals(
+                        pmdMapping(mm, index, spec), specified.leaves().get(va));
     }
 
     /** Builds the address space of a live process. */

@@ -47,8 +47,7 @@ public final class RaceWindows {
             int block = PteAbstraction.blockNumber(bounds, mm, write.va());
             if (block != lastBlock) {
                 lastBlock = block;
-                PteRace.blockAround(bounds, write.va())
-                        .forEach(va -> addRaces(mm, va, ptes.rawPte(mm, va), races));
+                PteRace.blockAround(bounds, write.va()).forEach(va -> addRaces(mm, va, ptes.rawPte(mm, va), races));
             }
         }
         return races;
@@ -84,8 +83,8 @@ public final class RaceWindows {
             if (PteCodec.isCont(write.oldValue())) {
                 List<Va> block = PteRace.blockAround(bounds, write.va());
                 readers.add(new PteRace(RacingAccess.GUP, mm, block.get(0), /* beforeWrite= */ false, FIRST_MOMENT));
-                readers.add(
-                        new PteRace(RacingAccess.GUP, mm, block.get(block.size() - 1), /* beforeWrite= */ false, FIRST_MOMENT));
+                readers.add(new PteRace(
+                        RacingAccess.GUP, mm, block.get(block.size() - 1), /* beforeWrite= */ false, FIRST_MOMENT));
             }
         }
         windows.addAll(readers);

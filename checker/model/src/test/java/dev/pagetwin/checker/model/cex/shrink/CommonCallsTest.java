@@ -105,7 +105,8 @@ class CommonCallsTest {
     @Test
     void onlyTheShorterRunIsCalledTheShortest() {
         Preset preset = new Preset("test", "with MADV_FREE", BOUNDS, Preset.MORE, Set.of());
-        Counterexample shortest = ExhaustiveTraceSimplifier.toCounterexample(LEAK.design(), Compare.STATE, LEAK, preset, endingInMadvFree());
+        Counterexample shortest = ExhaustiveTraceSimplifier.toCounterexample(
+                LEAK.design(), Compare.STATE, LEAK, preset, endingInMadvFree());
         assertThat(shortest.ops()).isEqualTo(endingInMadvFree());
         assertThat(shortest.minimal().text()).isEqualTo("7 steps, shortest possible");
 

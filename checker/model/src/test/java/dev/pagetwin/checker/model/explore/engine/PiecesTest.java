@@ -44,7 +44,9 @@ class PiecesTest {
 
     @Test
     void theForecastFollowsTheRatio() {
-        assertThat(RemainingStatesForecast.remainingStates(new long[] {1, 10, 100})).isEqualTo(-1);
-        assertThat(RemainingStatesForecast.remainingStates(new long[] {400, 200, 100})).isBetween(95L, 100L);
+        assertThat(RemainingStatesForecast.remainingStates(new long[] {1, 10, 100}))
+                .isEqualTo(-1);
+        assertThat(RemainingStatesForecast.remainingStates(new long[] {400, 200, 100}))
+                .isBetween(95L, 100L);
     }
 }

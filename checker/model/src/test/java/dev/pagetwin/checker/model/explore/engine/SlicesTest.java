@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
-import dev.pagetwin.checker.model.explore.PairModel;
 import dev.pagetwin.checker.model.explore.ExplorationSettings;
-import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.checker.model.explore.PairModel;
 import dev.pagetwin.checker.model.explore.engine.keys.ArrivedKeys;
 import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
 import dev.pagetwin.checker.model.explore.engine.keys.SortedRuns;
+import dev.pagetwin.spec.preset.Presets;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -54,10 +54,11 @@ class SlicesTest {
         SliceWorker work = new SliceWorker(model, PARTITIONS, slices);
         SearchCoordinator course = new SearchCoordinator(model, ProgressListener.NONE);
         List<List<Slice>> levels = new ArrayList<>();
-        List<Slice> allSlices = IntStream.range(0, slices).mapToObj(work::emptySlice).toList();
+        List<Slice> allSlices =
+                IntStream.range(0, slices).mapToObj(work::emptySlice).toList();
         List<ShuffleMessage> messages = work.initialMessages();
-        List<SentKeys> known =
-                new ArrayList<>(IntStream.range(0, slices).mapToObj(work::newSentKeys).toList());
+        List<SentKeys> known = new ArrayList<>(
+                IntStream.range(0, slices).mapToObj(work::newSentKeys).toList());
         do {
             List<Slice> next = new ArrayList<>();
             for (Slice slice : allSlices) {
@@ -239,7 +240,8 @@ class SlicesTest {
         int keys = 0;
         for (long[] run : runs) {
             for (int at = 0; at < run.length; at += width) {
-                assertThat(arrived.add(run, at, KeyHash.ofKeyAt(run, at, width))).isTrue();
+                assertThat(arrived.add(run, at, KeyHash.ofKeyAt(run, at, width)))
+                        .isTrue();
                 keys++;
             }
         }
@@ -271,16 +273,18 @@ class SlicesTest {
                 found.add(run[at]);
             }
             assertThat(found).isEqualTo(keys);
-            assertThat(arrivals.arrivalsFoundIn(new long[][] {run}).cardinality()).isEqualTo(keys.size());
+            assertThat(arrivals.arrivalsFoundIn(new long[][] {run}).cardinality())
+                    .isEqualTo(keys.size());
         }
     }
 
     @Test
     void theFirstStateThatStallsIsFound() throws IOException {
         SeededBug bug = SeededBugs.named("migration-waits-for-swap-fault");
-        Model model = new PairModel(ExplorationSettings.wholePreset(Presets.get(bug.preset()), bug.design(), /* symmetry= */ true)
-                .onlyMatching(bug::isShownBy)
-                .withDepthLimit(bug.shortest() + 4));
+        Model model = new PairModel(
+                ExplorationSettings.wholePreset(Presets.get(bug.preset()), bug.design(), /* symmetry= */ true)
+                        .onlyMatching(bug::isShownBy)
+                        .withDepthLimit(bug.shortest() + 4));
         SearchResult result = sliced(model, 7);
         assertThat(result.violation().ofProgress()).isTrue();
         assertThat(result).hasToString(searchLocally(model).toString());

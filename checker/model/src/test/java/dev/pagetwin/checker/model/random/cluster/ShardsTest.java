@@ -84,8 +84,8 @@ class ShardsTest {
 
     /** A search on one thread, on three, and on a cluster. */
     private static List<RandomSearch> searches(Design design) {
-        RunSchedule schedule =
-                new RunSchedule(design, Compare.STATE, PresetSelection.expandNames("preset", PRESETS), SeededBugRun.committed());
+        RunSchedule schedule = new RunSchedule(
+                design, Compare.STATE, PresetSelection.expandNames("preset", PRESETS), SeededBugRun.committed());
         BatchWorkers cluster =
                 new ClusterWorkers(new Copies(3), new DesignName(null, design.name(), List.of()), design, PRESETS);
         return Stream.of(BatchWorkers.threads(1), BatchWorkers.threads(3), cluster)
@@ -132,7 +132,10 @@ class ShardsTest {
     void anInterruptKeepsTheCoverage() {
         RandomSearch search = searches(Designs.reference()).get(0);
         assertThat(search.run(
-                        7, Limit.ofSteps(10_000_000).withStopSignal(() -> search.coverage().steps() > 0), Progress.NONE))
+                        7,
+                        Limit.ofSteps(10_000_000)
+                                .withStopSignal(() -> search.coverage().steps() > 0),
+                        Progress.NONE))
                 .isNull();
         assertThat(search.coverage().steps()).isBetween(1L, 100_000L);
     }

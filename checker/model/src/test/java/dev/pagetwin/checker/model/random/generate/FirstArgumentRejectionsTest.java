@@ -68,7 +68,8 @@ class FirstArgumentRejectionsTest {
                 Rejection rejection = op.guard(m);
                 if (rejection == null) {
                     enabled.add(subject);
-                } else if (subject >= 0 && FirstArgumentRejections.forStep(kind, op).contains(rejection)) {
+                } else if (subject >= 0
+                        && FirstArgumentRejections.forStep(kind, op).contains(rejection)) {
                     hopeless.put(subject, rejection);
                 }
             }

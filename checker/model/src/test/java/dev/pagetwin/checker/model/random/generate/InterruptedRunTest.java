@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.model.design.StoreDesign;
 import dev.pagetwin.checker.model.random.generate.Activities.Kind;
 import dev.pagetwin.checker.model.random.generate.RaceSituation.Memory;
-import dev.pagetwin.checker.model.random.generate.RaceSituation.Obstacle;
 import dev.pagetwin.checker.model.random.generate.RaceSituation.NeighbourPlace;
+import dev.pagetwin.checker.model.random.generate.RaceSituation.Obstacle;
 import dev.pagetwin.checker.model.random.generate.RaceSituation.TagStorage;
 import dev.pagetwin.checker.model.random.generate.RaceSituation.Tagging;
 import dev.pagetwin.spec.Profile.Device;
@@ -74,7 +74,9 @@ class InterruptedRunTest {
                 assertThat(mm.vmas().at(neighbour).mte())
                         .as("%s", row)
                         .isEqualTo(row.tagging().neighbourHasTags());
-                assertThat(mm.page(neighbour) == null).as("%s", row).isEqualTo(row.neighbour() == NeighbourPlace.IN_SWAP);
+                assertThat(mm.page(neighbour) == null)
+                        .as("%s", row)
+                        .isEqualTo(row.neighbour() == NeighbourPlace.IN_SWAP);
             }
         }
     }
@@ -86,7 +88,8 @@ class InterruptedRunTest {
                 .map(InterruptedRun::situation)
                 .toList();
         for (Tagging tagging : Tagging.values()) {
-            for (NeighbourPlace place : tagging.hasNeighbour() ? List.of(NeighbourPlace.values()) : List.of(NeighbourPlace.RESIDENT)) {
+            for (NeighbourPlace place :
+                    tagging.hasNeighbour() ? List.of(NeighbourPlace.values()) : List.of(NeighbourPlace.RESIDENT)) {
                 for (Device device : Device.values()) {
                     assertThat(rows)
                             .contains(new RaceSituation(

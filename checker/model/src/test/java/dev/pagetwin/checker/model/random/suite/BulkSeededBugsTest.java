@@ -113,8 +113,8 @@ class BulkSeededBugsTest {
                     .filter(run -> run.execute() != null)
                     .findFirst()
                     .orElseThrow();
-            String text = Counterexamples.print(
-                    new RandomFailureShrinker(0, Stop.NEVER).shrink(planned.design(), planned.compare(), planned.execute()));
+            String text = Counterexamples.print(new RandomFailureShrinker(0, Stop.NEVER)
+                    .shrink(planned.design(), planned.compare(), planned.execute()));
             assertThat(TargetReplay.of(Counterexamples.parse("found.cex", text), planned.design(), planned.compare())
                             .failure())
                     .isNotNull();

@@ -80,7 +80,8 @@ public final class Pages {
         List<RunPage.Found> found = new ArrayList<>();
         for (String id : List.of("unuse-forgets-restore", "free-keeps-flag", "swap-free-before-restore")) {
             Counterexample cex = of(id);
-            rows.add(new HuntReport.Row(new SeededBugSearch.SearchedBug(bug(id), 1234, cex, cex.ops()), "", 1_500_000_000));
+            rows.add(new HuntReport.Row(
+                    new SeededBugSearch.SearchedBug(bug(id), 1234, cex, cex.ops()), "", 1_500_000_000));
             found.add(CexPage.link(cex));
         }
         rows.add(new HuntReport.Row(

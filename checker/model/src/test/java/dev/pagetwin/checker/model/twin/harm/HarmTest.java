@@ -32,7 +32,8 @@ class HarmTest {
                         assertThat(HarmFinder.findHarm(m, List.of(), m, accounting, new StoreHistory()))
                                 .as("%s %d %s", preset.name(), seed, op)
                                 .isNull();
-                        assertThat(RiskFinder.findRisk(before, m, m, accounting, new StoreHistory(), /* sameResult= */ true))
+                        assertThat(RiskFinder.findRisk(
+                                        before, m, m, accounting, new StoreHistory(), /* sameResult= */ true))
                                 .as("%s %d %s", preset.name(), seed, op)
                                 .isNull();
                     }

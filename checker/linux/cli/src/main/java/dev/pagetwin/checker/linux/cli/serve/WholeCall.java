@@ -56,9 +56,8 @@ record WholeCall(Call call) implements Moves.Move {
      * describes the memory page that the user has selected.
      */
     static WholeCall parse(String line, SelectedPage near) {
-        List<String> arguments = CallType.named(firstWord(line)).args().stream()
-                .map(Arg::text)
-                .toList();
+        List<String> arguments =
+                CallType.named(firstWord(line)).args().stream().map(Arg::text).toList();
         // Add each of these four arguments that the call takes and the user has left out.
         String complete = near.appendDefaultArguments(line, arguments, "mm", "va", "child", "to");
         try {

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.cli.serve;
 
 import dev.pagetwin.checker.cli.serve.Moves;
-import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.cli.serve.SelectedPage;
+import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.litmus.Litmus;

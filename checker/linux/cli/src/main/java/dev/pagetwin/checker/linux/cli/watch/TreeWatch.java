@@ -63,7 +63,10 @@ final class TreeWatch implements AutoCloseable {
             if (!isInKernel(path)) {
                 continue;
             }
-            changed.addAll(Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS) ? events.watchAndListFilesBelow(path) : List.of(path));
+            changed.addAll(
+                    Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
+                            ? events.watchAndListFilesBelow(path)
+                            : List.of(path));
         }
         return changed.stream().map(tree::relativize).filter(this::isSource).toList();
     }

@@ -40,7 +40,8 @@ public record Token(String text, int line, int end, boolean directive, boolean f
                 directive |= tokensInLine == 0 && word.equals("#");
                 char previous = lexer.start() == 0 ? '\n' : text.charAt(lexer.start() - 1);
                 // "#define F (x)" differs from "#define F(x)", so the parenthesis after the name keeps its space.
-                boolean startsMacroBody = directive && tokensInLine == 3 && word.equals("(") && Character.isWhitespace(previous);
+                boolean startsMacroBody =
+                        directive && tokensInLine == 3 && word.equals("(") && Character.isWhitespace(previous);
                 tokens.add(new Token(startsMacroBody ? " (" : word, line, lexer.end(), directive, previous == '\n'));
                 tokensInLine++;
             }

@@ -84,28 +84,28 @@ final class UnitParser {
         } else {
             endUnit(Kind.STATEMENT, "");
         }
-            // The head of a branch or loop has raised the depth already.
-            boolean followsControlHead =
-                    !units.isEmpty() && units.get(units.size() - 1).is(Kind.CONTROL);
-            depth += followsControlHead ? 0 : 1;
-            openBlocks.push(depth);
+        // The head of a branch or loop has raised the depth already.
+        boolean followsControlHead =
+                !units.isEmpty() && units.get(units.size() - 1).is(Kind.CONTROL);
+        depth += followsControlHead ? 0 : 1;
+        openBlocks.push(depth);
         units.add(Unit.of(Kind.OPEN, "", depth, List.of(brace)));
     }
 
     /** Adds a token to the pending unit, and ends that unit if the token completes it. */
     private void addPending(Token token, String next) {
         String text = token.text();
-            pending.add(token);
-            if ("([{".contains(text)) {
-                openBrackets++;
-            } else if (")]}".contains(text) && openBrackets > 0) {
-                openBrackets--;
-            }
-            if (openBrackets == 0 && depth > 0) {
-                endInsideFunction(text, next);
-            } else if (openBrackets == 0 && endsTopLevelUnit(text, next)) {
-                endOutsideFunction();
-            }
+        pending.add(token);
+        if ("([{".contains(text)) {
+            openBrackets++;
+        } else if (")]}".contains(text) && openBrackets > 0) {
+            openBrackets--;
+        }
+        if (openBrackets == 0 && depth > 0) {
+            endInsideFunction(text, next);
+        } else if (openBrackets == 0 && endsTopLevelUnit(text, next)) {
+            endOutsideFunction();
+        }
     }
 
     /**

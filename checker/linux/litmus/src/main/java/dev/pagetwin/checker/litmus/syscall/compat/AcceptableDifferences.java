@@ -151,8 +151,8 @@ final class AcceptableDifferences {
             return false;
         }
         Range page = last.range().page(difference.page());
-        boolean mayBeDiscarded =
-                AffectedPages.mayHaveAffected(program, page, call -> call.type() == CallType.FREE || call.is(Arg.MAP, "droppable"));
+        boolean mayBeDiscarded = AffectedPages.mayHaveAffected(
+                program, page, call -> call.type() == CallType.FREE || call.is(Arg.MAP, "droppable"));
         if (difference.kind() == Kind.WRONG_FAULT) {
             return explainsNewFault(program, page, onBase, difference.foundFault(), mayBeDiscarded);
         }

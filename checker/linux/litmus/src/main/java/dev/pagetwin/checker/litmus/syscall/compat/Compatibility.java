@@ -156,8 +156,8 @@ public final class Compatibility {
             case WRONG_FAULT ->
                 page + ": got " + Violation.text(difference.foundFault()) + ", and no fault on the base";
             default ->
-                page + ", granule " + difference.granule() + ": read " + difference.found() + ", and " + baseValue(difference)
-                        + " on the base";
+                page + ", granule " + difference.granule() + ": read " + difference.found() + ", and "
+                        + baseValue(difference) + " on the base";
         };
     }
 

@@ -68,7 +68,11 @@ final class MemoryFailure {
                         && isCorrupt(patchedPages.get(page), call)
                         && isPoisoned(program.firstCalls(i), call.range().page(page))) {
                     Mismatch fault = new Mismatch(
-                            Kind.WRONG_FAULT, page, /* granule= */ 0, Fault.NONE.ordinal(), List.of((long) onBase.ordinal()));
+                            Kind.WRONG_FAULT,
+                            page,
+                            /* granule= */ 0,
+                            Fault.NONE.ordinal(),
+                            List.of((long) onBase.ordinal()));
                     String message = "page " + (call.va() + page) + ": read a poisoned frame, and got "
                             + Violation.text(onBase) + " on the base";
                     return new Violation(fault, message).inCall(i);

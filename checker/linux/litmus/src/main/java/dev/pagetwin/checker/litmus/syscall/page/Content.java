@@ -40,6 +40,7 @@ public final class Content {
 
     /** The data byte of each granule, followed by the tag of each granule. */
     private final byte[] bytes;
+
     private int hash;
 
     private Content(byte[] bytes) {

@@ -40,8 +40,11 @@ public record Page(Vma vma, Set<PageValue> values) {
     /** The page after {@code zap_pte_range}. In shmem and hugetlb, a PTE marker may keep the write protection. */
     public Page zapped() {
         Page fresh = fresh(vma.with(Vma.Flag.PINNED, false));
-        boolean mayLeaveMarker = (vma.fileBacked() || vma.has(Vma.Flag.HUGETLB)) && Sets.any(values, PageValue::writeProtected);
-        return mayLeaveMarker ? fresh.withAlternatives(Set.of(PageValue.fresh(vma).withWriteProtection(true))) : fresh;
+        boolean mayLeaveMarker =
+                (vma.fileBacked() || vma.has(Vma.Flag.HUGETLB)) && Sets.any(values, PageValue::writeProtected);
+        return mayLeaveMarker
+                ? fresh.withAlternatives(Set.of(PageValue.fresh(vma).withWriteProtection(true)))
+                : fresh;
     }
 
     /** The page without its userfaultfd registration, as in a child after fork, or after mremap. */

@@ -103,7 +103,8 @@ final class BehaviourReader {
     private void addPage(PageState state) {
         pages.add(state);
         String where = "of page " + state.page() + " in " + Arg.MM.text(state.mm());
-        state.textBySource().forEach((name, value) -> values.put(new Observable(Category.PAGE_STATE, name, where), value));
+        state.textBySource()
+                .forEach((name, value) -> values.put(new Observable(Category.PAGE_STATE, name, where), value));
     }
 
     /**
@@ -163,11 +164,14 @@ final class BehaviourReader {
                     Smaps.parse(range, body)
                             .forEach((name, value) -> putUnlessIgnored(Category.PROCESS, name, ofProcess, value));
                 case "status" ->
-                    body.forEach(line ->
-                            putUnlessIgnored(Category.PROCESS, ProcLine.key(line) + " in status", ofProcess, ProcLine.value(line)));
+                    body.forEach(line -> putUnlessIgnored(
+                            Category.PROCESS, ProcLine.key(line) + " in status", ofProcess, ProcLine.value(line)));
                 case "file" ->
-                    body.forEach(
-                            line -> putCounter(ProcLine.key(line), "of the file", CounterFiles.number(ProcLine.value(line)), ProcLine.value(line)));
+                    body.forEach(line -> putCounter(
+                            ProcLine.key(line),
+                            "of the file",
+                            CounterFiles.number(ProcLine.value(line)),
+                            ProcLine.value(line)));
                 default -> body.forEach(line -> addCounter(file, line));
             }
         }
@@ -183,7 +187,8 @@ final class BehaviourReader {
         long value = CounterFiles.number(hasNoKey ? line : ProcLine.value(line));
         long change = value - startCounters.getOrDefault(name, 0L);
         absoluteCounters.put(name, value);
-        boolean comparable = !(hasMachineWideCall && MACHINE_WIDE_FILES.matcher(file).matches());
+        boolean comparable =
+                !(hasMachineWideCall && MACHINE_WIDE_FILES.matcher(file).matches());
         if (change != 0 && comparable) {
             String sign = change > 0 ? "+" : "";
             String unit = line.endsWith("kB") ? " kB" : "";

@@ -31,7 +31,8 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
             // The plugin's snapshot of the kernel after this call. It is used only if the call reports on some pages.
             GuestState state = trace.states().get(number);
             if (state != null
-                    && !PageState.pagesReportedBy(program.calls().get(number - 1)).isEmpty()) {
+                    && !PageState.pagesReportedBy(program.calls().get(number - 1))
+                            .isEmpty()) {
                 facts.add(number, state);
             }
         }

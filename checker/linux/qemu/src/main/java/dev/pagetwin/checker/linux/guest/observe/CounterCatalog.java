@@ -162,8 +162,8 @@ final class CounterCatalog {
                 counters.add(CounterTypes.counterOf(name + " in " + size, new Term(/* factor= */ 1, path, "")));
             }
         }
-        counters.add(
-                CounterTypes.counterOf("ksm_zero_pages in ksm", new Term(/* factor= */ 1, "/sys/kernel/mm/ksm/ksm_zero_pages", "")));
+        counters.add(CounterTypes.counterOf(
+                "ksm_zero_pages in ksm", new Term(/* factor= */ 1, "/sys/kernel/mm/ksm/ksm_zero_pages", "")));
         counters.addAll(swapDeviceCounters());
         return counters;
     }

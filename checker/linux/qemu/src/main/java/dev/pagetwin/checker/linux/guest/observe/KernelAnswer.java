@@ -50,8 +50,9 @@ public final class KernelAnswer {
         }
         RunOutcome.Facts facts = new RunOutcome.Facts();
         facts.add(RunOutcome.RESULT, Errno.text(completion.seen().result()));
-        int[] granules =
-                call.type().takes(Arg.GRANULE) ? new int[] {call.get(Arg.GRANULE)} : RunOutcome.writtenGranules(program);
+        int[] granules = call.type().takes(Arg.GRANULE)
+                ? new int[] {call.get(Arg.GRANULE)}
+                : RunOutcome.writtenGranules(program);
         for (Observation.Access page : completion.seen().pages()) {
             for (int granule : granules) {
                 facts.addAccess(call, page, granule);

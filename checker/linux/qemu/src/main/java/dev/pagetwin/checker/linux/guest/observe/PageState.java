@@ -56,7 +56,8 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     private static final NamedBits AGE_INDEPENDENT_FLAGS = NamedBits.parse(AGE_INDEPENDENT_BITS);
 
     /** All bits of kpageflags that are kept. */
-    private static final NamedBits FLAGS = NamedBits.parse(AGE_INDEPENDENT_BITS + " referenced=2 uptodate=3 lru=5 active=6 reclaim=9");
+    private static final NamedBits FLAGS =
+            NamedBits.parse(AGE_INDEPENDENT_BITS + " referenced=2 uptodate=3 lru=5 active=6 reclaim=9");
 
     /** The flags that are set only while I/O is in flight. */
     private static final Set<String> IO_FLAGS = Set.of("locked", "writeback");

@@ -220,7 +220,9 @@ final class Apt {
      */
     private SetupException notFetched(String reason) {
         return failure(
-                suite.word() + " at " + mirror.sites(configuration.sharedDirectory()).main() + ": cannot be fetched, ", reason);
+                suite.word() + " at "
+                        + mirror.sites(configuration.sharedDirectory()).main() + ": cannot be fetched, ",
+                reason);
     }
 
     /**

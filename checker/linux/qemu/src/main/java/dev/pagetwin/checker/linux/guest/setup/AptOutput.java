@@ -37,12 +37,12 @@ final class AptOutput {
     /** The names of the {@code linux-*} packages in a description's line {@code Depends: NAME (VERSION), NAME}. */
     static List<String> kernelDependencies(String description) {
         return description
-                    .lines()
-                    .filter(line -> line.startsWith("Depends: "))
-                    .flatMap(line -> Stream.of(line.split("[:,] ")))
-                    .map(dependency -> dependency.split(" ")[0])
-                    .filter(dependency -> dependency.startsWith("linux-"))
-                    .toList();
+                .lines()
+                .filter(line -> line.startsWith("Depends: "))
+                .flatMap(line -> Stream.of(line.split("[:,] ")))
+                .map(dependency -> dependency.split(" ")[0])
+                .filter(dependency -> dependency.startsWith("linux-"))
+                .toList();
     }
 
     /**

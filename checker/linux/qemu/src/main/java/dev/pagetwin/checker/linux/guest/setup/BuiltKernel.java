@@ -66,8 +66,8 @@ public record BuiltKernel(KernelCache cache) {
                 .map(path::resolve)
                 .filter(Files::isRegularFile)
                 .findFirst()
-                .orElseThrow(() -> new SetupException(
-                        path + ": has no " + IMAGE_IN_BUILD_TREE + "; give a tree in which a kernel for arm64 was built"));
+                .orElseThrow(() -> new SetupException(path + ": has no " + IMAGE_IN_BUILD_TREE
+                        + "; give a tree in which a kernel for arm64 was built"));
         return validate(image, modules == null ? path : modules, path.resolve(".config"));
     }
 

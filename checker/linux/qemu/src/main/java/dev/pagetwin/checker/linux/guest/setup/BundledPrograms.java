@@ -44,7 +44,8 @@ record BundledPrograms(Path root) {
                         loader().toString(), "--list", "--library-path", libraries, root + "/" + program)
                 .run(root, Duration.ofMinutes(1))
                 .outputOrThrow(program + ": does not load, ");
-        return RESOLVED_LIBRARY.matcher(listing)
+        return RESOLVED_LIBRARY
+                .matcher(listing)
                 .results()
                 .map(match -> Path.of(String.valueOf(match.group(1))))
                 .toList();

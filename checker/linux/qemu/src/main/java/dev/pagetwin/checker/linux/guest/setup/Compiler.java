@@ -84,8 +84,9 @@ final class Compiler {
                 List.of(List.of("--version"), List.of("-nostdlib", "-o", "/dev/null", "-Wl,--version"))) {
             List<String> command = new ArrayList<>(List.of(compiler.toString()));
             command.addAll(options);
-            String output =
-                    new Subprocess(command).run(scratch, LIMIT).outputOrThrow(compiler + ": does not tell its version, ");
+            String output = new Subprocess(command)
+                    .run(scratch, LIMIT)
+                    .outputOrThrow(compiler + ": does not tell its version, ");
             output.lines().findFirst().ifPresent(versions::add);
         }
         return versions.toString();
@@ -100,7 +101,8 @@ final class Compiler {
     static Toolchain trial(Path gcc, Sandbox sandbox, Path scratch) {
         String prefix = gcc.toString().replaceFirst("gcc$", "");
         Directories.withTemporary(scratch, directory -> {
-            List<String> command = List.of("sh", "-ec", TRIAL_SCRIPT, prefix, Toolchain.FLAGS, String.join(" ", FREESTANDING_OPTIONS));
+            List<String> command =
+                    List.of("sh", "-ec", TRIAL_SCRIPT, prefix, Toolchain.FLAGS, String.join(" ", FREESTANDING_OPTIONS));
             new Subprocess(sandbox.writing(directory).wrap(command))
                     .inDirectory(directory)
                     .run(scratch, LIMIT)

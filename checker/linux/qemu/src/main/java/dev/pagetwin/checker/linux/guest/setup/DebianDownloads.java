@@ -71,6 +71,7 @@ final class DebianDownloads {
                 : "fetched "
                         + fetched.stream().mapToInt(Apt.Fetched::packages).sum() + " packages, "
                         + Directories.megabytes(bytes);
-        log.accept(downloads + "; " + cache.root() + " has " + Directories.megabytes(Directories.totalBytes(cache.root())));
+        log.accept(downloads + "; " + cache.root() + " has "
+                + Directories.megabytes(Directories.totalBytes(cache.root())));
     }
 }

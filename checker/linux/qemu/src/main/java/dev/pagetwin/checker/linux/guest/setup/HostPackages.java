@@ -25,7 +25,9 @@ public final class HostPackages {
 
     /** Returns the programs that are not on PATH. */
     public static List<String> missing(List<String> programs) {
-        return programs.stream().filter(name -> Subprocess.findOnPath(name) == null).toList();
+        return programs.stream()
+                .filter(name -> Subprocess.findOnPath(name) == null)
+                .toList();
     }
 
     /** Returns the paths of those programs that are on PATH. */

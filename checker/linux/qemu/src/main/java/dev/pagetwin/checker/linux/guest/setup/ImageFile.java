@@ -78,8 +78,7 @@ final class ImageFile {
     static int extraMegabytesForPageSize(Path image) {
         try (InputStream in = Files.newInputStream(image)) {
             byte[] header = in.readNBytes(FLAGS_AT + 1);
-            boolean has16kPages =
-                    header.length > FLAGS_AT && (header[FLAGS_AT] & PAGE_SIZE_MASK) == PAGE_SIZE_16K;
+            boolean has16kPages = header.length > FLAGS_AT && (header[FLAGS_AT] & PAGE_SIZE_MASK) == PAGE_SIZE_16K;
             return has16kPages ? EXTRA_MEGABYTES_FOR_16K_PAGES : 0;
         } catch (IOException e) {
             throw Directories.cannotWrite(image, e);

@@ -138,7 +138,8 @@ final class KernelPackages {
     }
 
     private Path sibling(String kind) {
-        return firstPackage.resolveSibling(Directories.name(firstPackage).replaceFirst(KIND_PREFIX, "linux-" + kind + "-"));
+        return firstPackage.resolveSibling(
+                Directories.name(firstPackage).replaceFirst(KIND_PREFIX, "linux-" + kind + "-"));
     }
 
     private SetupException missing(String part, String kind) {

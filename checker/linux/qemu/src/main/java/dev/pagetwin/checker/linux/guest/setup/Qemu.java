@@ -76,7 +76,8 @@ final class Qemu {
     static void trial(VmHost host, Path scratch) throws IOException {
         VmConfig vm = new VmConfig(host, scratch.resolve(TRIAL_IMAGE), scratch.resolve("initramfs"), TRIAL_MEGABYTES);
         Files.write(vm.initramfs(), new byte[Integer.BYTES]);
-        ByteBuffer code = ByteBuffer.allocate(TRIAL_INSTRUCTIONS.size() * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer code =
+                ByteBuffer.allocate(TRIAL_INSTRUCTIONS.size() * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         TRIAL_INSTRUCTIONS.forEach(code::putInt);
         Files.write(vm.image(), code.array());
         // The plugin reads from stdin when it starts, and zeros are valid input. It prints its coverage when QEMU ends.

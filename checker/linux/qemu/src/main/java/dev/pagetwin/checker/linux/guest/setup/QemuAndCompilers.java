@@ -86,7 +86,9 @@ final class QemuAndCompilers {
                 Bubblewrap.discard(directory);
             }
             throw new SetupException(
-                    "no sandbox can be made: " + e.getMessage() + "; " + Bubblewrap.advice(Bubblewrap.USER_NAMESPACE_SYSCTL), e);
+                    "no sandbox can be made: " + e.getMessage() + "; "
+                            + Bubblewrap.advice(Bubblewrap.USER_NAMESPACE_SYSCTL),
+                    e);
         }
     }
 
@@ -159,7 +161,8 @@ final class QemuAndCompilers {
 
     /** Returns the QEMU plugin, from the cache if possible. Otherwise compiles it with the host's {@code cc}. */
     private GuestProgram.Binary plugin() {
-        return GuestProgram.plugin(cache).cachedOrCompiled(HostPackages.findOnPath(List.of("cc")), QemuAndCompilers::hostCompiler);
+        return GuestProgram.plugin(cache)
+                .cachedOrCompiled(HostPackages.findOnPath(List.of("cc")), QemuAndCompilers::hostCompiler);
     }
 
     private static Path hostCompiler() {

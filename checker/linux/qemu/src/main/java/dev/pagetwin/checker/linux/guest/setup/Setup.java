@@ -91,21 +91,21 @@ public final class Setup {
         if (qemu != null) {
             tools.adoptQemu(qemu);
         }
-            if (!missingPrograms.forGuests(/* needsCrossCompiler= */ true).isEmpty()) {
-                // The user has to install something anyway. So also list the missing tools for kernel builds, so that
-                // the user can install everything in one go.
-                MissingPrograms.requireNone(missingPrograms.forKernelBuilds());
-            }
-            Path program = tools.workingQemu().qemu();
-            for (KernelVersion version : versions) {
-                KernelImage image = stockPackages.kernel(version);
-                // The result is not needed. The call puts the executor and the initramfs into the cache.
-                guestFor(image, DEFAULT_MEGABYTES);
-                log.accept("kernel " + image.name() + ": " + image.release() + " is ready");
-            }
-            log.accept("QEMU: version " + Qemu.version(program, cache.scratch()) + ", " + program);
-            log.accept("compiler: " + tools.toolchain().prefix() + "gcc");
-            log.accept("sandbox: " + (tools.sandbox().confines() ? tools.sandbox().bubblewrap() : "none"));
+        if (!missingPrograms.forGuests(/* needsCrossCompiler= */ true).isEmpty()) {
+            // The user has to install something anyway. So also list the missing tools for kernel builds, so that
+            // the user can install everything in one go.
+            MissingPrograms.requireNone(missingPrograms.forKernelBuilds());
+        }
+        Path program = tools.workingQemu().qemu();
+        for (KernelVersion version : versions) {
+            KernelImage image = stockPackages.kernel(version);
+            // The result is not needed. The call puts the executor and the initramfs into the cache.
+            guestFor(image, DEFAULT_MEGABYTES);
+            log.accept("kernel " + image.name() + ": " + image.release() + " is ready");
+        }
+        log.accept("QEMU: version " + Qemu.version(program, cache.scratch()) + ", " + program);
+        log.accept("compiler: " + tools.toolchain().prefix() + "gcc");
+        log.accept("sandbox: " + (tools.sandbox().confines() ? tools.sandbox().bubblewrap() : "none"));
     }
 
     /** A kernel that is ready to boot. */

@@ -38,7 +38,8 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
 
     /** Downloads the newest Debian kernel of the wanted version into the cache. */
     private KernelImage fetchKernel(KernelVersion wanted, String requestedName) {
-        KernelVersion.Offer offer = wanted.findNewestOffer(suite -> downloads.guestApt(suite).kernelPackagesMatching(wanted.imagePackageNames()), log);
+        KernelVersion.Offer offer = wanted.findNewestOffer(
+                suite -> downloads.guestApt(suite).kernelPackagesMatching(wanted.imagePackageNames()), log);
         Apt apt = downloads.guestApt(offer.suite());
         Apt.PackageVersion imagePackage = offer.offered();
         String name = wanted.name(imagePackage.version());
@@ -72,25 +73,28 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
 
     /** Implements {@link Setup#sources}. */
     String sources(String version, Path tree, List<String> directories) {
-            KernelVersion.Offer offer = KernelVersion.of(version)
-                    .findNewestOffer(suite -> downloads.guestApt(suite).kernelPackagesMatching(Pattern.compile("linux-source-\\d.*")), log);
-            Apt.PackageVersion sourcePackage = offer.offered();
-            String name = sourcePackage.name();
-            downloads.guestApt(offer.suite()).installExactly(List.of(sourcePackage), tree, (unpacked, destination) -> {
-                progress.accept("unpacking " + name);
-                String archive = unpacked + "/usr/src/" + name + ".tar.xz";
-                List<String> tar =
-                        new ArrayList<>(List.of("tar", "--strip-components=1", "-I" + cache.xz(), "-xf", archive));
-                directories.forEach(directory -> tar.add(name + "/" + directory));
-                new Subprocess(tar)
-                        .inDirectory(destination)
-                        .run(unpacked, Duration.ofMinutes(15))
-                        .outputOrThrow(name + ": cannot be unpacked, ");
-                // Debian appends rules to .gitignore that make git ignore the whole tree, so delete them. A failure is
-                // ignored, since a partial tree has no .gitignore.
-                new Subprocess("sed", "-i", "/^# Debian packaging/,$d", destination + "/.gitignore")
-                        .run(unpacked, Duration.ofMinutes(1));
-            });
-            return sourcePackage.version();
+        KernelVersion.Offer offer = KernelVersion.of(version)
+                .findNewestOffer(
+                        suite ->
+                                downloads.guestApt(suite).kernelPackagesMatching(Pattern.compile("linux-source-\\d.*")),
+                        log);
+        Apt.PackageVersion sourcePackage = offer.offered();
+        String name = sourcePackage.name();
+        downloads.guestApt(offer.suite()).installExactly(List.of(sourcePackage), tree, (unpacked, destination) -> {
+            progress.accept("unpacking " + name);
+            String archive = unpacked + "/usr/src/" + name + ".tar.xz";
+            List<String> tar =
+                    new ArrayList<>(List.of("tar", "--strip-components=1", "-I" + cache.xz(), "-xf", archive));
+            directories.forEach(directory -> tar.add(name + "/" + directory));
+            new Subprocess(tar)
+                    .inDirectory(destination)
+                    .run(unpacked, Duration.ofMinutes(15))
+                    .outputOrThrow(name + ": cannot be unpacked, ");
+            // Debian appends rules to .gitignore that make git ignore the whole tree, so delete them. A failure is
+            // ignored, since a partial tree has no .gitignore.
+            new Subprocess("sed", "-i", "/^# Debian packaging/,$d", destination + "/.gitignore")
+                    .run(unpacked, Duration.ofMinutes(1));
+        });
+        return sourcePackage.version();
     }
 }

@@ -66,7 +66,9 @@ public record Toolchain(
      * @throws SetupException if the tool cannot be started, or times out
      */
     public Subprocess.Result run(Path directory, String tool, String... arguments) {
-        return new Subprocess(command(directory, tool, arguments)).inDirectory(directory).run(temporaryDirectory(), LIMIT);
+        return new Subprocess(command(directory, tool, arguments))
+                .inDirectory(directory)
+                .run(temporaryDirectory(), LIMIT);
     }
 
     /** The command line of {@link #run}. */

@@ -61,6 +61,7 @@ final class Guest implements AutoCloseable {
     private final Console console;
     /** What the guest has reported during its boot and warm-up. */
     private final Trace bootTrace = new Trace();
+
     private @Nullable String missingForSnapshots;
     /** Runs when a hook has stopped the guest for gdb. */
     private Runnable onWaitForGdb = () -> {};
@@ -168,11 +169,13 @@ final class Guest implements AutoCloseable {
         // A watchdog: unless the future is completed with true in time, QEMU is killed, which ends the read.
         CompletableFuture<Boolean> answeredInTime = new CompletableFuture<>();
         Duration limit = trace == bootTrace ? BOOT_TIMEOUT : ANSWER_TIMEOUT;
-        answeredInTime.completeOnTimeout(false, limit.toSeconds(), TimeUnit.SECONDS).thenAccept(inTime -> {
-            if (!inTime) {
-                sandbox.kill(qemu);
-            }
-        });
+        answeredInTime
+                .completeOnTimeout(false, limit.toSeconds(), TimeUnit.SECONDS)
+                .thenAccept(inTime -> {
+                    if (!inTime) {
+                        sandbox.kill(qemu);
+                    }
+                });
         try {
             receive(trace, answeredInTime);
         } catch (IOException e) {
@@ -198,7 +201,8 @@ final class Guest implements AutoCloseable {
             switch (type) {
                 case READY -> pageSize = payload.getInt();
                 case LACKING ->
-                    missingForSnapshots = StandardCharsets.US_ASCII.decode(payload).toString();
+                    missingForSnapshots =
+                            StandardCharsets.US_ASCII.decode(payload).toString();
                 case STOPPED -> {
                     // Turns the watchdog off, since the user may spend any time in gdb.
                     answeredInTime.complete(true);

@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
  * @param cmaMegabytes the size of the CMA area; 0 if there is none
  */
 public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru, boolean hardwareKasan) {
-    private static final MemoryOptions NONE =
-            new MemoryOptions(/* initOnAlloc= */ false, /* cmaMegabytes= */ 0, /* mglru= */ false, /* hardwareKasan= */ false);
+    private static final MemoryOptions NONE = new MemoryOptions(
+            /* initOnAlloc= */ false, /* cmaMegabytes= */ 0, /* mglru= */ false, /* hardwareKasan= */ false);
 
     /**
      * Makes the boot print KERN_INFO messages, in which the kernel says what it has turned on. The sysctl lowers the

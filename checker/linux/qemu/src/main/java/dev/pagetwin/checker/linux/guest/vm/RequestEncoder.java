@@ -36,7 +36,8 @@ final class RequestEncoder {
         ByteBuffer bytes = Protocol.buffer(new byte[2 * Integer.BYTES + bits.length + settingsSize]);
         bytes.putInt(bits.length).put(bits).putInt(settingsSize);
         for (Setting setting : settings) {
-            bytes.put(padded(setting.path(), Protocol.SETTING_PATH_SIZE)).put(padded(setting.line(), Protocol.SETTING_LINE_SIZE));
+            bytes.put(padded(setting.path(), Protocol.SETTING_PATH_SIZE))
+                    .put(padded(setting.line(), Protocol.SETTING_LINE_SIZE));
         }
         return bytes.array();
     }
@@ -66,7 +67,8 @@ final class RequestEncoder {
         }
         int callsWithSetup = 1 + program.calls().size();
         boolean hasRaces = program.uses(Arg.RACE);
-        ByteBuffer bytes = startRequest(Request.RUN, callsWithSetup, hasRaces, profile, pauseBeforeCall, /* path= */ "");
+        ByteBuffer bytes =
+                startRequest(Request.RUN, callsWithSetup, hasRaces, profile, pauseBeforeCall, /* path= */ "");
         putCall(bytes, program.setup());
         program.calls().forEach(call -> putCall(bytes, call));
         return bytes.array();
@@ -87,7 +89,8 @@ final class RequestEncoder {
 
     /** Encodes the request to read a file of the guest. */
     static byte[] read(String path) {
-        return startRequest(Request.READ, /* calls= */ 0, /* races= */ false, /* profile= */ false, /* argument= */ 0, path)
+        return startRequest(
+                        Request.READ, /* calls= */ 0, /* races= */ false, /* profile= */ false, /* argument= */ 0, path)
                 .array();
     }
 

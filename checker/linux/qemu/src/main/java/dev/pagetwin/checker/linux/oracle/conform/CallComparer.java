@@ -63,7 +63,8 @@ final class CallComparer {
             return null;
         }
         WorkloadModel.Ends ends = model.possibleEndsOf(before.modelStates(), call);
-        boolean modelLacksCall = ends.sureArrowsByEndState().isEmpty() && !ends.missingFeatures().isEmpty();
+        boolean modelLacksCall =
+                ends.sureArrowsByEndState().isEmpty() && !ends.missingFeatures().isEmpty();
         if (modelLacksCall) {
             results.missingFeatures.addAll(ends.missingFeatures());
             return null;

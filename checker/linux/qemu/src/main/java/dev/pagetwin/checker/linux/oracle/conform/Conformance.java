@@ -80,7 +80,8 @@ public final class Conformance {
             level = nextLevel(model, level, workload.calls(), visited);
         }
         boolean isExhausted = depth > 0 && level.isEmpty();
-        SearchSize size = new SearchSize(workload.name(), visited.size(), comparer.comparedCalls() - comparedBefore, depth, isExhausted);
+        SearchSize size = new SearchSize(
+                workload.name(), visited.size(), comparer.comparedCalls() - comparedBefore, depth, isExhausted);
         results.sizeByWorkload.merge(workload.name(), size, SearchSize::plus);
     }
 
@@ -100,7 +101,8 @@ public final class Conformance {
     }
 
     /** Makes each call in each state of a level, and returns the states that have not been visited yet. */
-    private List<AgreedState> nextLevel(WorkloadModel model, List<AgreedState> level, List<Call> calls, Set<AgreedState.Identity> visited) {
+    private List<AgreedState> nextLevel(
+            WorkloadModel model, List<AgreedState> level, List<Call> calls, Set<AgreedState.Identity> visited) {
         List<AgreedState> next = new ArrayList<>();
         for (AgreedState state : level) {
             for (Call call : calls) {

@@ -28,16 +28,16 @@ final class ConformanceExtent {
         paragraphs.add(comparisonTable().lines(colours));
         paragraphs.add(Wrap.words(
                 "followed: ",
-                "the distinct end states of a litmus test that any has followed, at most " + Conformance.MAX_END_STATES_SEARCHED
-                        + ". A case that is cut short has none."));
+                "the distinct end states of a litmus test that any has followed, at most "
+                        + Conformance.MAX_END_STATES_SEARCHED + ". A case that is cut short has none."));
         if (!results.missingFeatures.isEmpty()) {
             paragraphs.add(Wrap.words("not modelled: ", String.join("; ", results.missingFeatures)));
         }
         if (!results.callThatEndedStart.isEmpty()) {
             // The workloads whose start could not be compared to its end.
             List<String> stops = new ArrayList<>();
-            results.callThatEndedStart.forEach(
-                    (workload, call) -> stops.add(workload + " at " + call.type().text()));
+            results.callThatEndedStart.forEach((workload, call) ->
+                    stops.add(workload + " at " + call.type().text()));
             paragraphs.add(Wrap.words("cut short: ", String.join("; ", stops)));
         }
         return paragraphs;

@@ -56,7 +56,12 @@ public record KernelWorkload(
         boolean allowsEveryPolicy = !section.values("policy").contains("usual");
         boolean recordsArrows = !section.values("runs").contains("nightly");
         return new KernelWorkload(
-                section.heading(), start, Stream.of(calls).map(Call::parse).toList(), depth, allowsEveryPolicy, recordsArrows);
+                section.heading(),
+                start,
+                Stream.of(calls).map(Call::parse).toList(),
+                depth,
+                allowsEveryPolicy,
+                recordsArrows);
     }
 
     private List<Call> allCalls() {

@@ -87,7 +87,8 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             }
             // Let the kernel finish its work, and try again.
             program = program.followedBy(observations)
-                    .followedBy(List.of(AWAIT_IO.with(Arg.MM, observations.get(0).mm())));
+                    .followedBy(
+                            List.of(AWAIT_IO.with(Arg.MM, observations.get(0).mm())));
         }
         throw new Unsupported("the plugin could not read the kernel's state after " + calls);
     }

@@ -107,7 +107,8 @@ final class WorkloadModel {
         this.comparedPages = workload.comparedPages();
         this.plans = workload.plans();
         // Even with every policy, only the operations that the kernel's release has are used.
-        this.choices = workload.allowsEveryPolicy() ? KernelChoices.everyPolicy(usualChoices::hasOperation) : usualChoices;
+        this.choices =
+                workload.allowsEveryPolicy() ? KernelChoices.everyPolicy(usualChoices::hasOperation) : usualChoices;
         this.kernel = Designs.reference().boot(bounds);
         this.reference = new Implementation(kernel, bounds);
         boolean hasContpte = bounds.cont() > 0;
@@ -138,7 +139,8 @@ final class WorkloadModel {
      * {@code arrows} are the arrows that this path has taken so far. {@code sureArrowsByPoint} maps each visited point
      * to its sure arrows.
      */
-    private void followAllPaths(Point point, Set<Sighting> arrows, Map<Point, Set<Sighting>> sureArrowsByPoint, Ends ends) {
+    private void followAllPaths(
+            Point point, Set<Sighting> arrows, Map<Point, Set<Sighting>> sureArrowsByPoint, Ends ends) {
         Set<Sighting> sure = arrows;
         // The usual policy hardly branches, so remembering its points would cost more than it saves.
         if (workload.allowsEveryPolicy()) {
@@ -163,8 +165,10 @@ final class WorkloadModel {
                 followAllPaths(new Point(after, move.remainingPlan()), arrowsAfter, sureArrowsByPoint, ends);
             } else if (move.isUnsupported()) {
                 // The last remark says what the model lacks.
-                ends.missingFeatures().add(move.remarks().get(move.remarks().size() - 1).value());
-            } else if (!move.isWaiting() && Finishing.unfinished(state.machine()).isEmpty()) {
+                ends.missingFeatures()
+                        .add(move.remarks().get(move.remarks().size() - 1).value());
+            } else if (!move.isWaiting()
+                    && Finishing.unfinished(state.machine()).isEmpty()) {
                 // The call is complete. A call that is stuck half-way must not count as a result, since it could be
                 // mistaken for a call that had no effect.
                 ends.sureArrowsByEndState().merge(state, sure, WorkloadModel::intersection);
@@ -219,7 +223,9 @@ final class WorkloadModel {
     /** Reduces a state to what the state diagrams show. */
     private Projection projection(State state) {
         Machine machine = state.machine();
-        return restoreImplementation(state) ? Projection.of(machine, reference.rawPtesByAddress(machine)) : Projection.of(machine);
+        return restoreImplementation(state)
+                ? Projection.of(machine, reference.rawPtesByAddress(machine))
+                : Projection.of(machine);
     }
 
     private static Set<Sighting> intersection(Set<Sighting> first, Set<Sighting> second) {

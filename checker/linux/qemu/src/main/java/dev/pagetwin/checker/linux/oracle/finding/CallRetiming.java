@@ -162,7 +162,7 @@ final class CallRetiming {
 
     /** One variant for each value of an argument of the call. */
     private Stream<Finding> withEachValue(Arg arg, IntStream values) {
-        return values.mapToObj(
-                value -> finding.withLastProgram(finding.program().with(index, original -> original.with(arg, value))));
+        return values.mapToObj(value ->
+                finding.withLastProgram(finding.program().with(index, original -> original.with(arg, value))));
     }
 }

@@ -40,7 +40,9 @@ public record Disturbance(int micros, int pages) {
         earlier.add(earlier(finding.program().setup()));
         Failure failure = finding.failure();
         return new Finding(
-                earlier, delay(finding.program()), failure.call() == 0 ? failure : failure.withCall(failure.call() + 1));
+                earlier,
+                delay(finding.program()),
+                failure.call() == 0 ? failure : failure.withCall(failure.call() + 1));
     }
 
     /** Returns the program that allocates and frees the pages. It runs before a program with this setup. */

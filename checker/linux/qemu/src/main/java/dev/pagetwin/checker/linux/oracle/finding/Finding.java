@@ -86,7 +86,9 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * failure names no call, or if the kernel has crashed, since any call may have caused the crash.
      */
     public Finding withoutCallsAfterFailure() {
-        return failure.call() == Failure.NO_CALL || failure.includesCrash() ? this : withLastProgram(ProgramSlice.through(program, failure.call()));
+        return failure.call() == Failure.NO_CALL || failure.includesCrash()
+                ? this
+                : withLastProgram(ProgramSlice.through(program, failure.call()));
     }
 
     /**
@@ -206,7 +208,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     public boolean completesAlikeOn(Runner fixed, Runner failing) {
         Outcome after = fixed.run(earlier, program, /* profile= */ false);
         Trace before = failing.run(earlier, program, /* profile= */ false).trace();
-        int callsBeforeFailure = failure.call() == Failure.NO_CALL ? program.calls().size() : failure.call() - 1;
+        int callsBeforeFailure =
+                failure.call() == Failure.NO_CALL ? program.calls().size() : failure.call() - 1;
         for (int number = 1; number <= callsBeforeFailure; number++) {
             Trace.Completion was = before.completion(number);
             Trace.Completion now = after.trace().completion(number);

@@ -80,7 +80,8 @@ public final class Noise {
             case SHOWN -> new Decision<V>(Cause.BASE, tried.get(tried.size() - 1), tried.size());
             case UNKNOWN -> new Decision<V>(Cause.UNKNOWN, /* witness= */ null, tried.size() - 1);
             case ABSENT ->
-                new Decision<V>(repeatOnPatched(tried, onPatched, requiredRepeats, stop), /* witness= */ null, tried.size());
+                new Decision<V>(
+                        repeatOnPatched(tried, onPatched, requiredRepeats, stop), /* witness= */ null, tried.size());
         };
     }
 

@@ -106,7 +106,8 @@ public final class GuestStatePhrases {
         long entries = guest.mappings().stream()
                 .filter(mapping -> mapping.slot() == slot.entry())
                 .count();
-        return "swap slot " + GuestState.Slot.name(slot.entry()) + " (" + Output.lowerCaseName(slot.use()) + ", swap count "
-                + slot.count() + (slot.savedTags() ? ", saved tags" : "") + ") in " + Phrases.count(entries, "PTE");
+        return "swap slot " + GuestState.Slot.name(slot.entry()) + " (" + Output.lowerCaseName(slot.use())
+                + ", swap count " + slot.count() + (slot.savedTags() ? ", saved tags" : "") + ") in "
+                + Phrases.count(entries, "PTE");
     }
 }

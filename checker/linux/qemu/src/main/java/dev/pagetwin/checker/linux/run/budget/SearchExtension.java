@@ -24,7 +24,8 @@ public final class SearchExtension {
         result.transitions().stream()
                 .map(JobResult.TestedTransition::transition)
                 .filter(transition -> !transition.move().hasInjectedFailure())
-                .forEach(transition -> sitesOfSingleCalls.addAll(transition.reach().sites()));
+                .forEach(transition ->
+                        sitesOfSingleCalls.addAll(transition.reach().sites()));
     }
 
     /** Returns why the search should go on, as the report words it, or null if it should end. */

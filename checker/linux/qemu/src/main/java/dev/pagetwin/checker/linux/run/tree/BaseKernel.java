@@ -54,8 +54,8 @@ final class BaseKernel {
         // Reversing the series turns its deleted lines into added lines, which PatchCoverage can map to instructions.
         PatchCoverage reversed = kernels.coverage(kernels.series().reversed(), build);
         BitSet deletedCode = reversed.addedInstructions();
-        deletedCode.or(
-                reversed.changedBranches(new Stacks(build, kernels.target().setup().toolchain())));
+        deletedCode.or(reversed.changedBranches(
+                new Stacks(build, kernels.target().setup().toolchain())));
         VmConfig vm = session.vm(build).withChangedCode(deletedCode);
         session.context().progress().at("booting the base", /* steps= */ 0, /* max= */ 0);
         Runner runner = guests.runner(vm);

@@ -131,10 +131,12 @@ final class Blame {
         CoverageReport changedCodeOfEarlierPrograms = reruns.changedLinesOf(finding::earlierCoverageOn);
         // Some failures need earlier programs in the same boot. If the failing program runs no changed code, then an
         // earlier program has caused the damage.
-        boolean blamesEarlier =
-                !finding.earlier().isEmpty() && changedCodeOfLastProgram.functionsThatRan().isEmpty();
+        boolean blamesEarlier = !finding.earlier().isEmpty()
+                && changedCodeOfLastProgram.functionsThatRan().isEmpty();
         PatchReport.CodeThatRan ran = new PatchReport.CodeThatRan(
-                changedCodeOfEarlierPrograms, changedCodeOfLastProgram, blamesEarlier ? changedCodeOfEarlierPrograms : changedCodeOfLastProgram);
+                changedCodeOfEarlierPrograms,
+                changedCodeOfLastProgram,
+                blamesEarlier ? changedCodeOfEarlierPrograms : changedCodeOfLastProgram);
         TestResult withHtml = new FailurePages(run).withHtmlReport(test, finding, cex);
         StateTable pages = new FailurePages(run).table(finding);
         // The reproducer is tested on this session's guests, which are shut down by the time that bisection has found
@@ -169,7 +171,10 @@ final class Blame {
             TestResult test, Symptom symptom, Hint hint, BiFunction<TestResult, Culprit, TestResult> explain) {
         Bisection bisection = new Bisection(session.series().patches(), hint);
         session.attribution()
-                .register(test.name(), test.message(), new Attribution.CulpritQuery(session, symptom, bisection, explain));
+                .register(
+                        test.name(),
+                        test.message(),
+                        new Attribution.CulpritQuery(session, symptom, bisection, explain));
         return test;
     }
 

@@ -50,7 +50,8 @@ record ChangeBlame(KernelPair pair) {
         // Use a separate runner, so that these runs do not count towards the coverage of the series.
         try (Runner runner = new Runner(pair.patched().image())) {
             BitSet inLastCall = new BitSet();
-            if (runner.pauseAfter(/* earlier= */ null, ProgramSlice.through(example, lastCall - 1)).isPaused()) {
+            if (runner.pauseAfter(/* earlier= */ null, ProgramSlice.through(example, lastCall - 1))
+                    .isPaused()) {
                 runner.resume(example, /* unchecked= */ true)
                         .trace()
                         .code(lastCall, lastCall)
@@ -73,7 +74,9 @@ record ChangeBlame(KernelPair pair) {
 
     /** The numbers of the patches that have a line among the executed instructions. */
     private Set<Integer> patchesOf(BitSet executed) {
-        return pair.coverage().measureLinesOnly(executed).patchesThatRan(pair.session().series());
+        return pair.coverage()
+                .measureLinesOnly(executed)
+                .patchesThatRan(pair.session().series());
     }
 
     private static TestResult withCulprit(TestResult test, Culprit culprit) {

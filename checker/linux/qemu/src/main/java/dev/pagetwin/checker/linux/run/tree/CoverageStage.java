@@ -84,8 +84,9 @@ record CoverageStage(KernelPair pair) {
             return earlier;
         }
         BitSet deletedCodeNotRun = base.deletedLines().instructionsNotRun(earlier.ranOnBase());
-        boolean couldChangeVerdict =
-                !deletedCodeNotRun.isEmpty() && !hasEnoughCoverage(earlier) && hasEnoughCoverage(earlier.plusRanOnBase(deletedCodeNotRun));
+        boolean couldChangeVerdict = !deletedCodeNotRun.isEmpty()
+                && !hasEnoughCoverage(earlier)
+                && hasEnoughCoverage(earlier.plusRanOnBase(deletedCodeNotRun));
         if (!couldChangeVerdict) {
             return earlier;
         }
@@ -95,9 +96,10 @@ record CoverageStage(KernelPair pair) {
         if (baseResults.callsReachingPatch().isEmpty() || !session.canStillPass(results)) {
             return results;
         }
-        Session furtherSession =
-                session.forFurtherSearch("for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
-        SeriesResults patchedResults = pair.rebootAndSearch(furtherSession, budgets.indexingOfFurtherSearch(), results, baseResults.callsReachingPatch());
+        Session furtherSession = session.forFurtherSearch(
+                "for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
+        SeriesResults patchedResults = pair.rebootAndSearch(
+                furtherSession, budgets.indexingOfFurtherSearch(), results, baseResults.callsReachingPatch());
         List<TestResult> changes = furtherSession.summary().changes();
         session.summary().addFurtherSearch(furtherSession.summary(), "for deleted lines", changes);
         // Of the second search's results, keep only the problems and the behaviour changes.
@@ -125,8 +127,8 @@ record CoverageStage(KernelPair pair) {
         List<State> callsReachingPatch = new ArrayList<>();
         try (Guests guests = new Guests()) {
             Runner runner = guests.runner(vm);
-            KernelRun finishedRun =
-                    furtherSession.run(vm, runner, base, run -> callsReachingPatch.addAll(new KernelSearch(run).check(tree)));
+            KernelRun finishedRun = furtherSession.run(
+                    vm, runner, base, run -> callsReachingPatch.addAll(new KernelSearch(run).check(tree)));
             BaseFailures failures = finishedRun == null
                     ? BaseFailures.NONE
                     : finishedRun.judge().baseFailures();

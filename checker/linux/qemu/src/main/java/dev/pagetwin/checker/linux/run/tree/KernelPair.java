@@ -120,8 +120,8 @@ record KernelPair(
      */
     void search(KernelRun run, KernelSearch.@Nullable Indexing index, SeriesResults earlier, List<State> firstCalls) {
         CoverageGate gate = session.request().coverageGate();
-        Predicate<BitSet> needsMoreCoverage = executed ->
-                gate.wantsMoreSearch(coverage.measure(earlier.plusRanOnPatched(executed).ranOnPatched()));
+        Predicate<BitSet> needsMoreCoverage = executed -> gate.wantsMoreSearch(
+                coverage.measure(earlier.plusRanOnPatched(executed).ranOnPatched()));
         KernelSearch.TreeInputs tree = new KernelSearch.TreeInputs(
                 session.kernels(),
                 index,
@@ -134,7 +134,8 @@ record KernelPair(
     }
 
     /** Boots the patched kernel again for a further session, and searches it against the same base. */
-    SeriesResults rebootAndSearch(Session further, KernelSearch.Indexing index, SeriesResults earlier, List<State> firstCalls) {
+    SeriesResults rebootAndSearch(
+            Session further, KernelSearch.Indexing index, SeriesResults earlier, List<State> firstCalls) {
         return rebootAndRun(further, earlier, (pair, run) -> pair.search(run, index, earlier, firstCalls));
     }
 

@@ -137,7 +137,8 @@ final class LinuxRun {
         results = coverageStage.runSamplesOnBase(results);
         results = results.plusTests(modelFailures);
         new LockdepStage(session).reportSkipped(results, "this command needs --lockdep for that");
-        return new SeriesReporter(session).report(results.tests(), coverageStage.measure(results), SeriesReporter.PASSED);
+        return new SeriesReporter(session)
+                .report(results.tests(), coverageStage.measure(results), SeriesReporter.PASSED);
     }
 
     /** Runs a command on a tree that has no patches, and reports. {@code passMessage} is the message of a PASS. */

@@ -31,7 +31,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param counterexampleFiles the counterexamples that a check replays first
  * @param model tests the changed C files that can run in the model
  */
-public record LinuxTarget(Request request, Setup setup, SearchSettings search, List<Path> counterexampleFiles, ModelCheck model)
+public record LinuxTarget(
+        Request request, Setup setup, SearchSettings search, List<Path> counterexampleFiles, ModelCheck model)
         implements WholeKernel {
     /**
      * The user's options.

@@ -111,7 +111,8 @@ final class LockdepStage {
         try {
             base = builder.build(series, series.base());
         } catch (BadInput e) {
-            reportSkipped(earlier, "the base does not build with it, " + e.lines().get(0));
+            reportSkipped(
+                    earlier, "the base does not build with it, " + e.lines().get(0));
             return null;
         }
         return new BuiltSeries(target, series, builder, base, builder.build(series, series.patched()));
@@ -124,8 +125,8 @@ final class LockdepStage {
         if (session.context().stop().shouldStop()) {
             return SeriesResults.NONE;
         }
-        Session lockdepSession =
-                session.forFurtherSearch(STAGE_LABEL, budget).withKernels(pair.session().kernels());
+        Session lockdepSession = session.forFurtherSearch(STAGE_LABEL, budget)
+                .withKernels(pair.session().kernels());
         SeriesResults lockdepResults = pair.rebootAndRun(
                 lockdepSession,
                 earlier,
@@ -163,7 +164,8 @@ final class LockdepStage {
         session.summary().note(Topic.LOCKDEP, "ran because of " + lockChange + "; with it, " + withLockdep.linesRan());
         long uncheckedLines = withLockdep.count(Status.NEVER_RAN) - without.count(Status.NEVER_RAN);
         if (uncheckedLines > 0) {
-            session.summary().addCaveat("lock order was not checked in " + Phrases.count(uncheckedLines, "changed line"));
+            session.summary()
+                    .addCaveat("lock order was not checked in " + Phrases.count(uncheckedLines, "changed line"));
         }
     }
 }

@@ -35,7 +35,9 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
         BitSet nothingExecuted = new BitSet();
         CoverageReport lines = coverage.measureLinesOnly(nothingExecuted);
         // A line that the compiler has optimised away was still compiled, and may have changed the behaviour.
-        boolean isNoChangedCodeBuilt = lines.hasNoRunnableLine() && !lines.hasLineOptimisedAway() && coverage.changedInstructions().isEmpty();
+        boolean isNoChangedCodeBuilt = lines.hasNoRunnableLine()
+                && !lines.hasLineOptimisedAway()
+                && coverage.changedInstructions().isEmpty();
         boolean changesOnlyComments = !coverage.changesCode();
         if (changesOnlyComments) {
             return false;
@@ -49,11 +51,13 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
 
     /** The report on a series that is not worth a search. */
     KernelReport reportWithoutBoot() {
-        session.summary().note(Topic.KERNEL, "Linux " + session.kernels().patched().release() + ", not booted");
-        return new SeriesReporter(session).report(
-                modelFailures,
-                coverage.measureLinesOnly(new BitSet()),
-                "no code changed; the series builds, and no search was needed");
+        session.summary()
+                .note(Topic.KERNEL, "Linux " + session.kernels().patched().release() + ", not booted");
+        return new SeriesReporter(session)
+                .report(
+                        modelFailures,
+                        coverage.measureLinesOnly(new BitSet()),
+                        "no code changed; the series builds, and no search was needed");
     }
 
     /** Runs all stages, and returns the report. */
@@ -101,7 +105,10 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
                 run,
                 pair.forUserTests(run),
                 () -> pair.search(
-                        run, budgets.indexingOfFirstSearch(), /* earlier= */ SeriesResults.NONE, /* firstCalls= */ List.of()));
+                        run,
+                        budgets.indexingOfFirstSearch(),
+                        /* earlier= */ SeriesResults.NONE,
+                        /* firstCalls= */ List.of()));
         if (session.kernels().hasLockdep() && run.regressions().isEmpty()) {
             new LockOrder(run).check(run.callsReachingPatch());
         }

@@ -36,8 +36,8 @@ record SeriesReporter(Session session) {
         }
         writeLcov(coverage);
         RunContext context = session.context();
-        List<TestResult> withCoverage =
-                CoverageNotes.addCoverage(summary, results, coverage, session.request().coverageGate(), context.stop());
+        List<TestResult> withCoverage = CoverageNotes.addCoverage(
+                summary, results, coverage, session.request().coverageGate(), context.stop());
         KernelReport decided = summary.report(withCoverage, context, passMessage);
         // Prints the verdict, and then finds the patch that causes each failure.
         return session.attribution().bisectAndExplain(decided);

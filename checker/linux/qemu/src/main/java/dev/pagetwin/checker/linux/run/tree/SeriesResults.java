@@ -49,11 +49,13 @@ record SeriesResults(
     }
 
     SeriesResults plusRanOnPatched(BitSet more) {
-        return new SeriesResults(tests, union(ranOnPatched, more), ranOnBase, samplePrograms, callsReachingPatch, baseFailures);
+        return new SeriesResults(
+                tests, union(ranOnPatched, more), ranOnBase, samplePrograms, callsReachingPatch, baseFailures);
     }
 
     SeriesResults plusRanOnBase(BitSet more) {
-        return new SeriesResults(tests, ranOnPatched, union(ranOnBase, more), samplePrograms, callsReachingPatch, baseFailures);
+        return new SeriesResults(
+                tests, ranOnPatched, union(ranOnBase, more), samplePrograms, callsReachingPatch, baseFailures);
     }
 
     /** The tests that can change a verdict: new failures, and inconclusive ones. */

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.linux.run.KernelBoot;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.StockBaselines;
 import dev.pagetwin.checker.linux.report.KernelSummary;
+import dev.pagetwin.checker.linux.run.KernelBoot;
 import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.linux.run.KernelTarget;
 import dev.pagetwin.checker.linux.run.OverallProgress;

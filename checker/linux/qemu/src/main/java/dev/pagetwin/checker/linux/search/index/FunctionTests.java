@@ -140,8 +140,8 @@ final class FunctionTests {
                 .thenComparingLong(path -> path.cheapest.cost));
         List<Candidate> kept = new ArrayList<>();
         sorted.forEach(path -> kept.add(path.cheapest));
-        kept.addAll(
-                Index.interleave(sorted.stream().map(path -> path.withNewFeature).toList()));
+        kept.addAll(Index.interleave(
+                sorted.stream().map(path -> path.withNewFeature).toList()));
         return kept.stream().map(Candidate::after).toList();
     }
 
@@ -152,6 +152,8 @@ final class FunctionTests {
 
     /** Returns the number of one counterexample for each path. */
     int[] counterexampleNumbers() {
-        return counterexampleByPath.values().stream().mapToInt(Integer::intValue).toArray();
+        return counterexampleByPath.values().stream()
+                .mapToInt(Integer::intValue)
+                .toArray();
     }
 }

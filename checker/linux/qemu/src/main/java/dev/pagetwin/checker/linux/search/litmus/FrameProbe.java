@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.search.litmus;
 
-import java.util.function.Function;
 import dev.pagetwin.checker.linux.guest.observe.ObservedPage;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.oracle.Runner;
@@ -10,6 +9,7 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 
 /**
  * Finds the flags of a page frame that is in the page cache or the swap cache, but is not mapped, so that pagemap does

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param sweepsDelay whether the job runs a race with one delay after another
  */
 record LitmusRunCounter(Worker worker, Variant variant, boolean sweepsDelay) {
-    void countRun( Trace trace) {
+    void countRun(Trace trace) {
         worker.count(Counter.LITMUS_RUNS, 1);
         for (int callNumber : variant.callNumbers()) {
             Trace.Completion completion = trace.completion(callNumber);
@@ -27,12 +27,12 @@ record LitmusRunCounter(Worker worker, Variant variant, boolean sweepsDelay) {
             boolean beginsRace = variant.program().calls().get(callNumber - 1).has(Arg.RACE);
             // In a sweep, only the race whose delay varies counts as a schedule.
             if (beginsRace && (!sweepsDelay || callNumber == variant.sweptDelayCall() + 1)) {
-                countSchedule( completion, trace.completion(callNumber + 1));
+                countSchedule(completion, trace.completion(callNumber + 1));
             }
         }
     }
 
-    private void countSchedule( Trace.@Nullable Completion first, Trace.@Nullable Completion second) {
+    private void countSchedule(Trace.@Nullable Completion first, Trace.@Nullable Completion second) {
         worker.count(Counter.SCHEDULES, 1);
         if (variant.program().setup().get(Arg.CPUS) > 1) {
             worker.count(Counter.ON_TWO_CPUS, 1);
@@ -44,13 +44,13 @@ record LitmusRunCounter(Worker worker, Variant variant, boolean sweepsDelay) {
 
     /** Notes each result of the setup and of the test's own calls that did not come from one ordinary system call. */
     void noteIndirectResults(Program program, Trace trace) {
-        noteIndirectResult( program.setup(), trace.completion(0));
+        noteIndirectResult(program.setup(), trace.completion(0));
         for (int callNumber : variant.callNumbers()) {
-            noteIndirectResult( program.calls().get(callNumber - 1), trace.completion(callNumber));
+            noteIndirectResult(program.calls().get(callNumber - 1), trace.completion(callNumber));
         }
     }
 
-    private void noteIndirectResult( Call call, Trace.@Nullable Completion completion) {
+    private void noteIndirectResult(Call call, Trace.@Nullable Completion completion) {
         String note = completion == null ? null : completion.describeDetours(call.type());
         if (note != null) {
             worker.count(CounterGroup.NOTED_ANSWER, note, 1);

@@ -70,8 +70,9 @@ final class LitmusSource implements Source {
     /** Plans one program of a case: a single run or, with {@code delay=*}, the profiling of each variant. */
     private void addProgram(Litmus.Case testCase, Program program) {
         boolean sweepsDelay = testCase.sweptDelayCall() != Program.NO_CALL;
-        List<Variant> variants =
-                sweepsDelay ? RaceVariants.allOf(program, testCase.sweptDelayCall(), kernel, notes) : List.of(Variant.asWritten(program));
+        List<Variant> variants = sweepsDelay
+                ? RaceVariants.allOf(program, testCase.sweptDelayCall(), kernel, notes)
+                : List.of(Variant.asWritten(program));
         boolean isBeyondSpecification =
                 variants.stream().anyMatch(variant -> variant.program().uses(Arg.UNCHECKED));
         noteLimits(program, isBeyondSpecification);

@@ -1,8 +1,7 @@
 package dev.pagetwin.checker.linux.search.litmus;
 
-import java.util.Set;
-import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -11,6 +10,7 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -86,7 +86,8 @@ final class RaceVariants {
         // A program with a race begins with the calls that create the second thread.
         int addedCalls = written.uses(Arg.RACE) ? Race.FIRST_RACE.size() : 0;
         Program program = Variant.runnableFormOrNull(
-                new Program(written.setup().with(Arg.CPUS, cpus), Race.FIRST_RACE.subList(0, addedCalls)).followedBy(calls));
+                new Program(written.setup().with(Arg.CPUS, cpus), Race.FIRST_RACE.subList(0, addedCalls))
+                        .followedBy(calls));
         // For each call as written, its number in the new program, counted from 1.
         List<Integer> callNumbers = IntStream.range(0, written.calls().size())
                 .mapToObj(i -> addedCalls + writtenIndexes.indexOf(i) + 1)

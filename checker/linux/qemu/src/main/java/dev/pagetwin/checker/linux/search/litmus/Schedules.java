@@ -8,9 +8,9 @@ import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Worker;
-import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.NamedFacts;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -43,7 +43,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
             Outcome outcome = execute(worker, programs.get(i));
             worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
-            counter.countRun( outcome.trace());
+            counter.countRun(outcome.trace());
             Program programWithOutcome = programs.get(i);
             if (outcome.failure() == null && outcome.whyAbandoned() == null && needsSettledRun(programWithOutcome)) {
                 programWithOutcome =
@@ -52,7 +52,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
                 worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             }
             addAnswer(worker, programWithOutcome, outcome, executed);
-            counter.noteIndirectResults( programWithOutcome, outcome.trace());
+            counter.noteIndirectResults(programWithOutcome, outcome.trace());
             // A stalled guest costs seconds, and the user is told only when the job ends. So end it at once.
             if (outcome.trace().end() == Trace.End.STALLED
                     || worker.result().failures().size() >= MAX_FAILURES) {
@@ -129,6 +129,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
 
     /** Returns the kernel code that ran from the preempted call on, or in all calls if none is preempted. */
     private Code codeOfCalls(Trace trace) {
-        return trace.code(variant.sweptDelayCall() + 1, variant.program().calls().size());
+        return trace.code(
+                variant.sweptDelayCall() + 1, variant.program().calls().size());
     }
 }

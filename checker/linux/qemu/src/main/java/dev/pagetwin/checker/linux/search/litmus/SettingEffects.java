@@ -77,7 +77,9 @@ final class SettingEffects {
     private void checkCalls() {
         for (Arg setting : List.of(Arg.FILE, Arg.ORIGIN, Arg.SEALED)) {
             markIneffectiveUnless(
-                    setting, () -> program.calls().stream().anyMatch(SettingEffects::usesFile), "no call uses the file");
+                    setting,
+                    () -> program.calls().stream().anyMatch(SettingEffects::usesFile),
+                    "no call uses the file");
         }
         for (Arg setting : List.of(Arg.HANDLER, Arg.TRACKING)) {
             markIneffectiveUnless(setting, () -> hasCallOf(Set.of(CallType.UFFD_REGISTER)), "no call is uffd.register");
@@ -111,7 +113,8 @@ final class SettingEffects {
         markIneffectiveUnless(Arg.IO_ERRORS, swapped, "the swap device saw no I/O");
         markIneffectiveUnless(Arg.ZSWAP, () -> events.inVmstat("zswpout"), "zswap stored no page");
         markIneffectiveUnless(Arg.LIMIT, events::reachedLimit, "the cgroup never reached it");
-        markIneffectiveUnless(Arg.MGLRU, () -> events.inVmstat("pgscan_anon", "pgscan_file"), "reclaim scanned no LRU list");
+        markIneffectiveUnless(
+                Arg.MGLRU, () -> events.inVmstat("pgscan_anon", "pgscan_file"), "reclaim scanned no LRU list");
         if (setup.is(Arg.READAHEAD, "cluster")) {
             markIneffectiveUnless(Arg.READAHEAD, () -> events.inVmstat("swap_ra"), "no page was read ahead");
         } else {

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.search.litmus;
 
-import java.util.function.Function;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.observe.ObservedPage;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
@@ -18,6 +17,7 @@ import dev.pagetwin.checker.model.script.page.AbstractPage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 
 /**
  * Finds the swap count and the saved MTE tags of the swap slots of observed pages, for {@link PageProbes}. User space
@@ -116,7 +116,9 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
                 Map<String, String> pageFacts = factsOf(pages.get(i));
                 pageFacts.put(RunOutcome.SWAP_COUNT, Integer.toString(found.swapCount()));
                 if (runner.image().reads(Layout.Part.SAVED_TAGS)) {
-                    pageFacts.put(RunOutcome.SAVED_TAGS, found.has(AbstractPage.Flag.SAVED_TAGS) ? RunOutcome.YES : RunOutcome.NO);
+                    pageFacts.put(
+                            RunOutcome.SAVED_TAGS,
+                            found.has(AbstractPage.Flag.SAVED_TAGS) ? RunOutcome.YES : RunOutcome.NO);
                 }
             }
         }
@@ -128,9 +130,10 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
      */
     private boolean mayBeSwappedShmem(ObservedPage page) {
         // The program's file is shmem unless the setup asks for a file on a disk or for hugetlb.
-        boolean fileIsShmem = !runs.program().setup().has(Arg.FILE) && !runs.program().setup().has(Arg.HUGETLB);
-        boolean inPageCache =
-                page.state().has("resident") && RunOutcome.NO.equals(factsOf(page).get("swapcache"));
+        boolean fileIsShmem =
+                !runs.program().setup().has(Arg.FILE) && !runs.program().setup().has(Arg.HUGETLB);
+        boolean inPageCache = page.state().has("resident")
+                && RunOutcome.NO.equals(factsOf(page).get("swapcache"));
         return fileIsShmem && page.mayBeOnlyInFile() && !inPageCache && mayHaveReclaimedFile();
     }
 

@@ -12,11 +12,11 @@ import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Statistics;
-import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.CaseRuns;
 import dev.pagetwin.checker.litmus.Column;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.spec.monitor.Exemption;
@@ -137,11 +137,13 @@ public final class Sweep implements Column {
             List<RunOutcome> ownBehaviours = runsOf(testCase).outcomesWithoutMeasures();
             List<RunOutcome> baseBehaviours = base.runsOf(testCase).outcomesWithoutMeasures();
             // A case with a fixed delay or fail-nth is not comparable: the number hits another place in each build.
-            boolean comparable = testCase.isComparableAcrossBuilds() && isComplete(testCase) && base.isComplete(testCase);
+            boolean comparable =
+                    testCase.isComparableAcrossBuilds() && isComplete(testCase) && base.isComplete(testCase);
             if (comparable && !Set.copyOf(ownBehaviours).equals(Set.copyOf(baseBehaviours))) {
                 listener.at("confirming differences", /* steps= */ 0, /* max= */ 0);
                 // The difference is noise if it lies only in values that vary between runs on the same kernel.
-                boolean isNoise = new UnsteadyFacts(testCase, runner, base.runner).explainDifference(ownBehaviours, baseBehaviours, listener);
+                boolean isNoise = new UnsteadyFacts(testCase, runner, base.runner)
+                        .explainDifference(ownBehaviours, baseBehaviours, listener);
                 if (isNoise) {
                     noisyCases.add(testCase);
                 }

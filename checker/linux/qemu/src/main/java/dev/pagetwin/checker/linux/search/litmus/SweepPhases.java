@@ -69,8 +69,8 @@ final class SweepPhases {
         cases.forEach(source::addCase);
         // If no case has delay=* or fail-nth=*, the total number of runs is known already.
         boolean eachCaseRunsOnce = cases.stream()
-                .allMatch(
-                        testCase -> testCase.sweptDelayCall() == Program.NO_CALL && testCase.sweptFailureCall() == Program.NO_CALL);
+                .allMatch(testCase ->
+                        testCase.sweptDelayCall() == Program.NO_CALL && testCase.sweptFailureCall() == Program.NO_CALL);
         if (eachCaseRunsOnce) {
             progress.setPlannedRuns(cases.size());
         }
@@ -84,7 +84,8 @@ final class SweepPhases {
             long likelyWithinBudget = race.likelyDelays(exhaustive).count();
             long likelyInAll = race.points().likelyDelays().count();
             delaysLeftOut += likelyInAll - likelyWithinBudget;
-            progress.addPlannedRuns(likelyWithinBudget + race.otherDelays(exhaustive).count());
+            progress.addPlannedRuns(
+                    likelyWithinBudget + race.otherDelays(exhaustive).count());
             source.addSchedules(race, race.likelyDelays(exhaustive));
         }
         if (runJobs()) {

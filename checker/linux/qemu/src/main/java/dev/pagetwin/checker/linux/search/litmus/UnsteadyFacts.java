@@ -6,10 +6,10 @@ import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Disturbance;
 import dev.pagetwin.checker.linux.oracle.finding.Noise;
-import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.AnyChoice;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -40,7 +40,8 @@ final class UnsteadyFacts {
         // A disturbance would move a race or an injected failure, so the case runs without them.
         this.program = Variant.withoutRaces(testCase.program().map(call -> call.with(Arg.FAIL_NTH, 0)));
         this.choice = testCase.anyChoice();
-        this.kernels = List.of(new KernelOutcomes(patched, new ArrayList<>()), new KernelOutcomes(base, new ArrayList<>()));
+        this.kernels =
+                List.of(new KernelOutcomes(patched, new ArrayList<>()), new KernelOutcomes(base, new ArrayList<>()));
     }
 
     /** Whether the outcomes of the two kernels differ only in unsteady facts. */
@@ -66,7 +67,8 @@ final class UnsteadyFacts {
         }
         // A disturbance puts calls of its own first.
         int last = run.program().calls().size();
-        List<Integer> numbersOfOwnCalls = IntStream.rangeClosed(last - program.calls().size() + 1, last)
+        List<Integer> numbersOfOwnCalls = IntStream.rangeClosed(
+                        last - program.calls().size() + 1, last)
                 .boxed()
                 .toList();
         kernel.outcomes.add(choice.renumberedAsInFile(KernelAnswer.of(run.program(), run.trace(), numbersOfOwnCalls)));

@@ -136,8 +136,8 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     /** Returns the value of the field {@code value}, which describes a wrong read. */
     private static String printMismatch(Violation.Mismatch mismatch) {
         String allowed = mismatch.allowed().stream().map(String::valueOf).collect(Collectors.joining(","));
-        return Output.lowerCaseName(mismatch.kind()) + " page=" + mismatch.page() + " granule=" + mismatch.granule() + " found="
-                + mismatch.found() + " allowed=" + allowed;
+        return Output.lowerCaseName(mismatch.kind()) + " page=" + mismatch.page() + " granule=" + mismatch.granule()
+                + " found=" + mismatch.found() + " allowed=" + allowed;
     }
 
     /**

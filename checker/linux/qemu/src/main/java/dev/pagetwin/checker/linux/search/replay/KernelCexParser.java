@@ -151,9 +151,11 @@ final class KernelCexParser {
         }
         // The detail may end in a section with the stacks of racing calls.
         int raceSectionIndex = detailLines.indexOf(Failure.RACE_SECTION);
-        String detail = String.join("\n", raceSectionIndex < 0 ? detailLines : detailLines.subList(0, raceSectionIndex));
-        List<String> raceStacks =
-                raceSectionIndex < 0 ? List.of() : List.copyOf(detailLines.subList(raceSectionIndex + 1, detailLines.size()));
+        String detail =
+                String.join("\n", raceSectionIndex < 0 ? detailLines : detailLines.subList(0, raceSectionIndex));
+        List<String> raceStacks = raceSectionIndex < 0
+                ? List.of()
+                : List.copyOf(detailLines.subList(raceSectionIndex + 1, detailLines.size()));
         return new Failure(
                 parsedTitle.kind(),
                 parsedTitle.subject(),
@@ -170,8 +172,7 @@ final class KernelCexParser {
 
     private static Violation.Mismatch parseMismatch(String text) {
         if (!MISMATCH.matcher(text).matches()) {
-            throw new IllegalArgumentException(
-                    "found " + text + ", expected KIND page=N granule=N found=N allowed=N");
+            throw new IllegalArgumentException("found " + text + ", expected KIND page=N granule=N found=N allowed=N");
         }
         String[] parts = text.split(" \\w+=");
         Violation.Kind kind = parseEnum(Violation.Kind.values(), parts[0]);

@@ -59,7 +59,8 @@ final class ReplayLine {
             String option = words.removeFirst().replaceFirst("^--linux$", "--tree");
             String placeholder = PLACEHOLDERS.get(option);
             if (placeholder != null) {
-                command.addAll(List.of(option, quoteOrReplace(words.isEmpty() ? "" : words.removeFirst(), placeholder)));
+                command.addAll(
+                        List.of(option, quoteOrReplace(words.isEmpty() ? "" : words.removeFirst(), placeholder)));
             } else if (option.equals("--debug") || option.equals("--lockdep")) {
                 command.add(option);
             }

@@ -86,7 +86,9 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
         String otherTimingsNote = replay.variantsTried() == 0
                 ? ""
                 : "; tried " + Phrases.count(replay.variantsTried(), "other value") + " of delay or fail-nth";
-        return failures.isEmpty() ? resultWithoutFailure(cex, replay.outcomeAsRecorded(), otherTimingsNote) : new Result(ReplayEnd.DIVERGED, "", failures);
+        return failures.isEmpty()
+                ? resultWithoutFailure(cex, replay.outcomeAsRecorded(), otherTimingsNote)
+                : new Result(ReplayEnd.DIVERGED, "", failures);
     }
 
     /**

@@ -63,7 +63,8 @@ final class CoveringArray {
         for (int combination : dice.shuffled(uncovered.stream().boxed().toList())) {
             // An earlier state may have covered this combination by now.
             boolean isStillUncovered = uncovered.get(combination);
-            StartState state = isStillUncovered ? growState(new ArrayList<>(ValueCombinations.decode(combination))) : null;
+            StartState state =
+                    isStillUncovered ? growState(new ArrayList<>(ValueCombinations.decode(combination))) : null;
             if (state != null) {
                 states.add(state);
             }
@@ -121,7 +122,8 @@ final class CoveringArray {
         if (stateIsUnchecked && ValueCombinations.decode(combination).stream().noneMatch(Value::makesReadsUnchecked)) {
             return false;
         }
-        return !stateIsHalved || ValueCombinations.decode(combination).stream().anyMatch(CoveringArray::makesHalvesDiffer);
+        return !stateIsHalved
+                || ValueCombinations.decode(combination).stream().anyMatch(CoveringArray::makesHalvesDiffer);
     }
 
     /**

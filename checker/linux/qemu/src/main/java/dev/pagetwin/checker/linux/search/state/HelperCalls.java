@@ -27,7 +27,9 @@ record HelperCalls(AddressSpace space, Capabilities kernel) {
         // the observation is repeatable, it first waits until that swap I/O has ended.
         boolean afterDirectIo = last == CallType.DIRECT_READ || last == CallType.DIRECT_WRITE;
         List<Call> observing = new ArrayList<>(afterDirectIo ? awaitIo() : List.of());
-        space.windows().usedWindows().forEach(window -> observing.add(AddressSpace.on(Call.of(CallType.OBSERVE), window)));
+        space.windows()
+                .usedWindows()
+                .forEach(window -> observing.add(AddressSpace.on(Call.of(CallType.OBSERVE), window)));
         if (withCounters) {
             observing.addAll(awaitIo());
             space.processes().forEach(mm -> observing.add(observe("process").with(Arg.MM, mm)));
@@ -51,7 +53,8 @@ record HelperCalls(AddressSpace space, Capabilities kernel) {
     Call drainLruBatches() {
         int pageAfterSecondWindow = 2 * space.windows().mapping().size();
         Call migrate = byFirstProcess(CallType.MIGRATE).with(Arg.VA, pageAfterSecondWindow);
-        boolean canMigrate = space.memory().defines(migrate) && kernel.missingFeatureFor(space.memory().setup(), migrate) == null;
+        boolean canMigrate = space.memory().defines(migrate)
+                && kernel.missingFeatureFor(space.memory().setup(), migrate) == null;
         return canMigrate ? migrate : observe("system");
     }
 

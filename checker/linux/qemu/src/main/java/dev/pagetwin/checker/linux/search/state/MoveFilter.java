@@ -83,7 +83,6 @@ record MoveFilter(
                 .toList();
     }
 
-
     /**
      * Whether a move is possible. Its call must have a weight above 0 in the call table (sleep and read
      * always count), and the kernel must support it. A call on the file or the whole system has the same effect
@@ -95,9 +94,8 @@ record MoveFilter(
         // A call without an address acts on the file if it takes an offset. It acts on the whole system if it is
         // "invisible", that is, if it changes no data and no VMA.
         boolean actsOnFileOrSystem = !type.takes(Arg.VA) && (type.isInvisibleToProcess() || type.takes(Arg.OFF));
-        boolean hasWeightOrIsAlwaysAllowed = type == CallType.SLEEP
-                || type == CallType.READ
-                || row.weight().forConditions(conditions) > 0;
+        boolean hasWeightOrIsAlwaysAllowed =
+                type == CallType.SLEEP || type == CallType.READ || row.weight().forConditions(conditions) > 0;
         boolean isRedundant = actsOnFileOrSystem && move.call().mm() != Collections.min(processes);
         if (!hasWeightOrIsAlwaysAllowed || isRedundant) {
             return false;

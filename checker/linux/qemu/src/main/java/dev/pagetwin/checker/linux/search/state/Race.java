@@ -44,7 +44,8 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
         observation.add(after.observe("file"));
         // The path ends by draining the LRU batches, since reclaim and migration do not see a page in a batch.
         Program path = new Program(onCpus(from.program().setup(), cpus), FIRST_RACE)
-                .followedBy(from.program(List.of(from.helperCalls().drainLruBatches())).calls());
+                .followedBy(from.program(List.of(from.helperCalls().drainLruBatches()))
+                        .calls());
         return new Race(
                 path, racing, observation, after.readBack(), after.program().uses(Arg.UNCHECKED));
     }

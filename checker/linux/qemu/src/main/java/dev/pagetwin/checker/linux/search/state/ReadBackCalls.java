@@ -57,7 +57,8 @@ final class ReadBackCalls {
         calls.addAll(mapAndReadSharedFile(survivor));
         if (memory.usesHugetlb() || space.hasCalled(CallType.MLOCK)) {
             // A last call checks the kernel's accounting of huge or locked pages.
-            CallType accountingCheck = memory.usesHugetlb() || memory.isUnchecked() ? CallType.MUNMAP_ALL : CallType.VMLCK;
+            CallType accountingCheck =
+                    memory.usesHugetlb() || memory.isUnchecked() ? CallType.MUNMAP_ALL : CallType.VMLCK;
             calls.add(space.helperCalls().byFirstProcess(accountingCheck));
         }
         return calls;

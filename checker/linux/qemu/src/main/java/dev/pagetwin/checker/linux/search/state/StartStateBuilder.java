@@ -41,8 +41,8 @@ final class StartStateBuilder {
                 if (space == null) {
                     return null;
                 }
-                Range pages =
-                        pagesOf(step, value, space.windows().folio(step.move().call().mm()));
+                Range pages = pagesOf(
+                        step, value, space.windows().folio(step.move().call().mm()));
                 space = space.then(callsOf(step, pages, space));
             }
         }

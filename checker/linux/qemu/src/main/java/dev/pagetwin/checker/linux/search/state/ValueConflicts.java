@@ -140,7 +140,9 @@ final class ValueConflicts {
             Mapping mapping = mappings.get(other.id());
             Program callsUnderOtherSetup = new Program(mapping.setup(), calls);
             boolean isTooSmall = needsTwoPages && mapping.size() < 2;
-            if (!settingsAreCompatible(kernel, value, other) || hasUnsupportedCall(kernel, callsUnderOtherSetup) || isTooSmall) {
+            if (!settingsAreCompatible(kernel, value, other)
+                    || hasUnsupportedCall(kernel, callsUnderOtherSetup)
+                    || isTooSmall) {
                 incompatible.add(other);
             }
         }

@@ -89,14 +89,19 @@ final class DifferenceChains extends TransitionSource {
             State state = cause.state();
             List<Dimension.Value> otherValues = dice.shuffled(Dimension.VALUES);
             otherValues.removeAll(state.start().values());
-            TryCounts<Dimension.Value> tries = triedValues.computeIfAbsent(cause.differing(), absent -> new TryCounts<>());
+            TryCounts<Dimension.Value> tries =
+                    triedValues.computeIfAbsent(cause.differing(), absent -> new TryCounts<>());
             List<List<Dimension.Value>> changes = new ArrayList<>(List.of(drawDefaultValues()));
             tries.takeLeastTried(otherValues, STATES_PER_JOB - 1).forEach(value -> changes.add(List.of(value)));
-            List<Move> earlier = state.moveCount() == 0 ? List.of() : state.beforeLastMove().moves();
+            List<Move> earlier =
+                    state.moveCount() == 0 ? List.of() : state.beforeLastMove().moves();
             for (List<Dimension.Value> values : changes) {
                 StartState start = corpus.validStartStates().nearestWith(state.start(), values);
                 if (start != null) {
-                    plans.add(new TransitionPlan(new State(start, earlier), List.of(state.lastMove()), TransitionChecks.READ_BACK_AND_COMPARE_PAGES));
+                    plans.add(new TransitionPlan(
+                            new State(start, earlier),
+                            List.of(state.lastMove()),
+                            TransitionChecks.READ_BACK_AND_COMPARE_PAGES));
                 }
             }
         }

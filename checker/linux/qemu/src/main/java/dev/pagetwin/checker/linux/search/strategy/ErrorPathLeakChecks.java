@@ -19,7 +19,8 @@ final class ErrorPathLeakChecks implements Source {
 
     ErrorPathLeakChecks(Corpus corpus) {
         this.kernel = corpus.kernels().features();
-        this.queue = CorpusQueue.once(corpus, transition -> transition.move().hasInjectedFailure() && transition.wasEffectChecked());
+        this.queue = CorpusQueue.once(
+                corpus, transition -> transition.move().hasInjectedFailure() && transition.wasEffectChecked());
     }
 
     /**

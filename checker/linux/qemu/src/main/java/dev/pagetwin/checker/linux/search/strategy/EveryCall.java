@@ -55,7 +55,12 @@ final class EveryCall extends TransitionSource {
         otherMoves.removeAll(movesNeedingKey);
         return List.of(
                 new TransitionPlan(state, movesNeedingKey, TransitionChecks.COMPARE),
-                new TransitionPlan(state, otherMoves, corpus.kernels().hasChangedCode() ? TransitionChecks.COMPARE_IF_PATCH_RAN : TransitionChecks.COMPARE));
+                new TransitionPlan(
+                        state,
+                        otherMoves,
+                        corpus.kernels().hasChangedCode()
+                                ? TransitionChecks.COMPARE_IF_PATCH_RAN
+                                : TransitionChecks.COMPARE));
     }
 
     @Override

@@ -136,7 +136,8 @@ public final class FaultInjection implements Source {
     private Job sweep(State from, Move move) {
         // Normally the pages are read back after each call. A search that only builds an index uses the cheapest
         // checks.
-        TransitionChecks checks = corpus.buildsIndex() ? TransitionChecks.READ_BACK_IF_PATCH_RAN : TransitionChecks.READ_BACK;
+        TransitionChecks checks =
+                corpus.buildsIndex() ? TransitionChecks.READ_BACK_IF_PATCH_RAN : TransitionChecks.READ_BACK;
         return new FailureSweep(from, move, dice.nextSeed(), checks);
     }
 
@@ -146,14 +147,14 @@ public final class FaultInjection implements Source {
         FailureSweep sweep = (FailureSweep) job;
         int injectedNow = (int) result.statistics().get(Counter.INJECTED);
         finishedSweeps++;
-        injectedFailures +=  injectedNow;
+        injectedFailures += injectedNow;
         if (result.statistics().get(Counter.CAPPED) == 0) {
             return;
         }
         int lastFailed = sweep.move().call().get(Arg.FAIL_NTH) + injectedNow;
         if (injectedNow > 0 && lastFailed < MAX_FAILURES_IF_CONTINUED && mayContinue(sweep)) {
-            continuations.add(
-                    new FailureSweep(sweep.from(), sweep.move().with(Arg.FAIL_NTH, lastFailed), sweep.randomSeed(), sweep.checks()));
+            continuations.add(new FailureSweep(
+                    sweep.from(), sweep.move().with(Arg.FAIL_NTH, lastFailed), sweep.randomSeed(), sweep.checks()));
         } else {
             cappedSweeps++;
         }
@@ -164,8 +165,11 @@ public final class FaultInjection implements Source {
      * for each type of call.
      */
     private boolean mayContinue(FailureSweep sweep) {
-        boolean allChangedCodeRan =
-                corpus.kernels().patch().changed().countRunsNotCoveredBy(corpus.total().coverage()) == 0;
+        boolean allChangedCodeRan = corpus.kernels()
+                        .patch()
+                        .changed()
+                        .countRunsNotCoveredBy(corpus.total().coverage())
+                == 0;
         if (allChangedCodeRan) {
             return false;
         }

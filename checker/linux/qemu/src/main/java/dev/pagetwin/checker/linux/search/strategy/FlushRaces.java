@@ -142,7 +142,8 @@ final class FlushRaces implements Source {
                 // An interrupt arrives later than its delay, so the latency is subtracted.
                 Race timed = i == SWAPPED_SCHEDULE && swapped != null
                         ? swapped
-                        : race.withTiming(profile.drawBeforePatch(dice) - worker.interruptLatency(CPUS), /* resume= */ 0);
+                        : race.withTiming(
+                                profile.drawBeforePatch(dice) - worker.interruptLatency(CPUS), /* resume= */ 0);
                 int nthFlush = dice.of(1, 1, 1, 1, 2, 3, 4);
                 worker.count(Counter.IN_FLUSH, 1);
                 if (!runner.run(timed.suspendedInFlush(nthFlush), profile)) {

@@ -45,8 +45,8 @@ final class FollowingCalls extends TransitionSource {
 
     /** Returns other moves with the same type of call. */
     private List<Move> similarMoves(Transition transition) {
-        List<Move> offered =
-                planner.shuffleAndThinOut(planner.availableMoves(transition.from()).all());
+        List<Move> offered = planner.shuffleAndThinOut(
+                planner.availableMoves(transition.from()).all());
         if (transition.hasCall()) {
             return offered.stream()
                     .filter(move -> move.type() == transition.move().type())
@@ -79,6 +79,9 @@ final class FollowingCalls extends TransitionSource {
         moves.addAll(planner.movesReachingPatch(after, SEVERAL_CALLS));
         moves.addAll(tries.takeLeastTried(planner.shuffleAndThinOut(available.stateChanging()), SEVERAL_CALLS));
         moves.addAll(planner.shuffleAndThinOut(available.all(), MANY_CALLS));
-        return planner.plan(after, moves, transition.ranPatch() ? TransitionChecks.READ_BACK : TransitionChecks.READ_BACK_IF_PATCH_RAN);
+        return planner.plan(
+                after,
+                moves,
+                transition.ranPatch() ? TransitionChecks.READ_BACK : TransitionChecks.READ_BACK_IF_PATCH_RAN);
     }
 }

@@ -51,7 +51,7 @@ final class ManySchedules implements Source {
         }
         Dice dice = planner.dice();
         List<Move> partners = new ArrayList<>(planner.partners(this, transition, transition.from()));
-        // The call also races against itself. 
+        // The call also races against itself.
         partners.add(transition.move());
         partners.add(dice.oneIn(3) ? transition.move() : LAST_CALL_OF_STATE);
         jobs++;
@@ -102,7 +102,8 @@ final class ManySchedules implements Source {
             Call testedCall = RaceRunner.adaptToThread(space.place(move), /* thread= */ 0);
             Call previousCall = RaceRunner.adaptToThread(stateCalls.get(stateCalls.size() - 1), /* thread= */ 1);
             if (partner.equals(LAST_CALL_OF_STATE)) {
-                AddressSpace earlier = space.rebuiltWith(space.program().setup(), stateCalls.subList(0, stateCalls.size() - 1));
+                AddressSpace earlier =
+                        space.rebuiltWith(space.program().setup(), stateCalls.subList(0, stateCalls.size() - 1));
                 if (earlier != null) {
                     return Race.of(earlier, cpus, List.of(previousCall, testedCall));
                 }

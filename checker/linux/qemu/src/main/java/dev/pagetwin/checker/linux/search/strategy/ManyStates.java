@@ -146,7 +146,8 @@ final class ManyStates implements Source {
         candidates.removeIf(value -> !dice.withProbability(corpus.chanceToKeepPath(transition, value)));
         while (!candidates.isEmpty()) {
             Dimension.Value value = triedValues.takeLeastTried(candidates, 1).get(0);
-            StartState varied = corpus.validStartStates().nearestWith(start, List.of(call.backing(), call.folio(), value));
+            StartState varied =
+                    corpus.validStartStates().nearestWith(start, List.of(call.backing(), call.folio(), value));
             if (varied != null) {
                 return varied;
             }
@@ -158,7 +159,7 @@ final class ManyStates implements Source {
     @Override
     public void learn(Job job, JobResult result) {
         planner.learn(result);
-        possibleSchedules +=  RacePlanner.possibleSchedules(result);
+        possibleSchedules += RacePlanner.possibleSchedules(result);
     }
 
     @Override

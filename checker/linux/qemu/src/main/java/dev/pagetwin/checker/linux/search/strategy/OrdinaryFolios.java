@@ -30,7 +30,8 @@ final class OrdinaryFolios extends TransitionSource {
         Set<CallOnFolio> queued = new HashSet<>();
         this.queue = CorpusQueue.once(
                 planner.corpus(),
-                transition -> transition.hasCallWithoutInjectedFailure() && transition.wasEffectChecked()
+                transition -> transition.hasCallWithoutInjectedFailure()
+                        && transition.wasEffectChecked()
                         && queued.add(CallOnFolio.of(transition)));
     }
 

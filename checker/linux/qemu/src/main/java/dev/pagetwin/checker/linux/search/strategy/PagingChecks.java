@@ -27,7 +27,9 @@ final class PagingChecks implements Source {
         this.kernel = corpus.kernels().features();
         this.queue = CorpusQueue.once(
                 corpus,
-                transition -> transition.hasNoInjectedFailure() && transition.wasEffectChecked() && PagingRules.canJudge(transition.program()));
+                transition -> transition.hasNoInjectedFailure()
+                        && transition.wasEffectChecked()
+                        && PagingRules.canJudge(transition.program()));
     }
 
     @Override

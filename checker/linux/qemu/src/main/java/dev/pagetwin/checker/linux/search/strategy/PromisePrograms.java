@@ -11,8 +11,8 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.LeakCheck;
-import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.MeteredKernel;
+import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -88,7 +88,8 @@ final class PromisePrograms implements Source {
             // No other source makes the calls that the kernel must refuse, so their error paths get a leak check here.
             boolean hasCallToRefuse =
                     program.calls().stream().anyMatch(call -> call.type().testsRefusal());
-            if (hasCallToRefuse && worker.kernels().patch().isRunBy(outcome.trace().code())) {
+            if (hasCallToRefuse
+                    && worker.kernels().patch().isRunBy(outcome.trace().code())) {
                 LeakCheck.runAndCheck(worker, List.of(program));
             }
             worker.count(CounterGroup.PROMISE, promise.name(), outcome.judgedCalls());

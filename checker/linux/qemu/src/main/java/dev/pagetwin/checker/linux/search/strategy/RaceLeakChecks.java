@@ -78,7 +78,8 @@ final class RaceLeakChecks {
      */
     private void learnFromCallsWithoutRace() {
         while (transitionsSeen < corpus.novelTransitions().size()) {
-            Transition transition = corpus.novelTransitions().get(transitionsSeen++).transition();
+            Transition transition =
+                    corpus.novelTransitions().get(transitionsSeen++).transition();
             if (transition.hasNoInjectedFailure()) {
                 knownContexts.add(new ContextOnGuest(transition.reach().context(), /* cpus= */ 1));
                 knownSites.addAll(transition.reach().sites());

@@ -67,6 +67,7 @@ final class RacePlanner {
     private final RaceLeakChecks leakChecks;
     /** How often each type of call has been chosen as a partner. */
     private final Map<Choice, TryCounts<CallType>> triedPartners = new HashMap<>();
+
     private int finishedJobs;
 
     RacePlanner(Corpus corpus, Dice dice) {
@@ -137,7 +138,8 @@ final class RacePlanner {
         List<Move> possibleMoves =
                 AvailableMoves.of(corpus.kernels().features(), state).all();
         for (Move move : dice.shuffled(possibleMoves)) {
-            boolean isSystemCallOnWholeFolio = move.part() == Part.WHOLE && !move.type().isMemoryAccess();
+            boolean isSystemCallOnWholeFolio =
+                    move.part() == Part.WHOLE && !move.type().isMemoryAccess();
             boolean overlaps = move.part() == samePart || isSystemCallOnWholeFolio;
             if (!overlaps || !mayRace(move)) {
                 continue;
@@ -164,7 +166,8 @@ final class RacePlanner {
     /** Takes the result of a job of races, and queues leak checks for those of its schedules that did something new. */
     void learn(JobResult result) {
         finishedJobs++;
-        leakChecks.queueChecksFor(groupByRace(result).stream().flatMap(List::stream).toList());
+        leakChecks.queueChecksFor(
+                groupByRace(result).stream().flatMap(List::stream).toList());
     }
 
     /**

@@ -93,7 +93,9 @@ final class RoundRobin implements Source {
 
     @Override
     public long possibleTests() {
-        return members.stream().mapToLong(member -> member.source.possibleTests()).sum();
+        return members.stream()
+                .mapToLong(member -> member.source.possibleTests())
+                .sum();
     }
 
     @Override

@@ -92,7 +92,9 @@ public record SearchPlan(
                 new Share(Strategy.RANDOM, 10, new RandomPrograms(corpus, starts, dice.split())),
                 new Share(Strategy.SLOW_PATHS, 48, new SlowPaths(corpus, changedFiles, chosenByUser)));
 
-        return shares.stream().filter(share -> isRunInCheck(share.strategy(), chosen)).toList();
+        return shares.stream()
+                .filter(share -> isRunInCheck(share.strategy(), chosen))
+                .toList();
     }
 
     /**

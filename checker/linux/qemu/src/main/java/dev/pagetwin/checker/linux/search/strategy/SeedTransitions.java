@@ -28,7 +28,8 @@ final class SeedTransitions extends TransitionSource {
         List<TransitionPlan> plans = new ArrayList<>();
         while (plans.size() < STATES_PER_JOB && !waiting.isEmpty()) {
             State seed = waiting.remove();
-            plans.add(planner.plan(seed.beforeLastMove(), List.of(seed.lastMove()), TransitionChecks.READ_BACK_IF_PATCH_RAN));
+            plans.add(planner.plan(
+                    seed.beforeLastMove(), List.of(seed.lastMove()), TransitionChecks.READ_BACK_IF_PATCH_RAN));
         }
         return plans;
     }

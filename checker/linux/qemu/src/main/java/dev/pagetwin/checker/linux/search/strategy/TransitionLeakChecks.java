@@ -26,7 +26,8 @@ final class TransitionLeakChecks implements Source {
     private TransitionLeakChecks(TransitionPlanner planner, boolean isLimited) {
         this.planner = planner;
         this.isLimited = isLimited;
-        this.queue = CorpusQueue.once(planner.corpus(), transition -> transition.hasNoInjectedFailure() && transition.wasEffectChecked());
+        this.queue = CorpusQueue.once(
+                planner.corpus(), transition -> transition.hasNoInjectedFailure() && transition.wasEffectChecked());
     }
 
     /**

@@ -101,7 +101,8 @@ final class TransitionPlanner {
         }
         // A patch that no call reaches may still have changed data that all calls work on. So one plan in four then
         // reads the pages back after every call.
-        boolean patchIsUnreached = corpus.maxUsefulDistance() == Distance.ELSEWHERE && !corpus.hasRunPatchWithoutInjection();
+        boolean patchIsUnreached =
+                corpus.maxUsefulDistance() == Distance.ELSEWHERE && !corpus.hasRunPatchWithoutInjection();
         return patchIsUnreached && dice.oneIn(4) ? TransitionChecks.READ_BACK : wanted;
     }
 
@@ -166,8 +167,8 @@ final class TransitionPlanner {
      */
     List<Move> leastTriedMoves(State state, Predicate<Move> wanted, int count) {
         record Rated(Move move, double novelty) {}
-        List<Move> candidates =
-                shuffleAndThinOut(availableMoves(state).all().stream().filter(wanted).toList());
+        List<Move> candidates = shuffleAndThinOut(
+                availableMoves(state).all().stream().filter(wanted).toList());
         List<Move> chosen = candidates.stream()
                 .map(move -> new Rated(move, noveltyOf(move, state.start())))
                 .sorted(Comparator.comparingDouble(Rated::novelty).reversed())

@@ -84,7 +84,10 @@ final class VariedStates extends TransitionSource {
         Move move = transition.move();
         // The simpler state may lack the fork that created the move's process. So the move is also planned for process
         // 0, which needs no fork.
-        plans.add(planner.plan(simplerState(transition), List.of(move.with(Arg.MM, 0), move), TransitionChecks.READ_BACK_IF_PATCH_RAN));
+        plans.add(planner.plan(
+                simplerState(transition),
+                List.of(move.with(Arg.MM, 0), move),
+                TransitionChecks.READ_BACK_IF_PATCH_RAN));
         for (Dimension.Value value : chosen) {
             StartState varied = corpus.validStartStates().nearestWith(start, List.of(value));
             if (varied != null) {

@@ -11,8 +11,8 @@ import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.JobResult;
-import dev.pagetwin.checker.linux.search.Reach;
 import dev.pagetwin.checker.linux.search.MeteredKernel;
+import dev.pagetwin.checker.linux.search.Reach;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Transition.Result;
 import dev.pagetwin.checker.linux.search.Worker;
@@ -70,9 +70,11 @@ final class TransitionJudge {
      */
     Outcome addMiss(MadeCall call) {
         Outcome outcome = call.outcome;
-        boolean mayRegress = Regression.needsRunOnBase(outcome, callNumber) && worker.kernels().patch().isRunBy(outcome.trace().code());
+        boolean mayRegress = Regression.needsRunOnBase(outcome, callNumber)
+                && worker.kernels().patch().isRunBy(outcome.trace().code());
         Result result = judgeWithBaseIf(mayRegress, outcome);
-        addToResult(call.transition.withResult(result == Result.PASSED ? Result.MISSED_PATCH : result), call.code, NO_KEY);
+        addToResult(
+                call.transition.withResult(result == Result.PASSED ? Result.MISSED_PATCH : result), call.code, NO_KEY);
         return outcome;
     }
 
@@ -139,10 +141,12 @@ final class TransitionJudge {
             if (unjudged.ranPatch() && unjudged.hasCall()) {
                 reach = withPathOnBase(reach, theirs.outcome().trace(), /* differs= */ false);
             }
-            transition = unjudged.withObservations(Result.COMPARED, reach, ours.behaviour().pages(), differences);
+            transition = unjudged.withObservations(
+                    Result.COMPARED, reach, ours.behaviour().pages(), differences);
             addPageDifference(transition, call.after, ours.outcome(), theirs.outcome());
         }
-        addToResult(transition, call.code, call.after.stateDigest(ours.behaviour().pages()));
+        addToResult(
+                transition, call.code, call.after.stateDigest(ours.behaviour().pages()));
         return ours.outcome();
     }
 
@@ -184,9 +188,10 @@ final class TransitionJudge {
      * @param differs whether the call had another result or left other page states on the base
      */
     private Reach withPathOnBase(Reach reach, Trace baseTrace, boolean differs) {
-        
-        Code oldCodeRun =
-                baseTrace.code(callNumber, callNumber).within(worker.kernels().patch().old());
+
+        Code oldCodeRun = baseTrace
+                .code(callNumber, callNumber)
+                .within(worker.kernels().patch().old());
         return reach.withBase(oldCodeRun, baseTrace.branches(callNumber, callNumber), differs);
     }
 
@@ -200,8 +205,8 @@ final class TransitionJudge {
         }
         // The key identifies the pair of states: the state on our kernel, and the pages that a process sees on the
         // base.
-        String keyOfBothStates =
-                Digest.of(after.stateDigest(transition.pages()), baseView.visible().toString());
+        String keyOfBothStates = Digest.of(
+                after.stateDigest(transition.pages()), baseView.visible().toString());
         worker.result()
                 .pageDifferences()
                 .add(new JobResult.PageDifference(

@@ -3,9 +3,9 @@ package dev.pagetwin.checker.linux.search.tester;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.search.Reach;
 import dev.pagetwin.checker.linux.search.SearchBudget;
-import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Transition.Result;
 import dev.pagetwin.checker.linux.search.Worker;
@@ -99,7 +99,8 @@ public final class TransitionTester {
         }
 
         // The base is the kernel without the patch.
-        boolean kernelsAreComparable = Transition.allowComparingKernels(state.moves()) && transition.hasNoInjectedFailure();
+        boolean kernelsAreComparable =
+                Transition.allowComparingKernels(state.moves()) && transition.hasNoInjectedFailure();
         MeteredKernel base = kernelsAreComparable ? worker.base() : null;
         if (base != null && checks.comparesKernels() && call.outcome().failure() == null) {
             return judge.compareKernels(call, base);

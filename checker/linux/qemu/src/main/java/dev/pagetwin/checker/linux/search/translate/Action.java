@@ -56,7 +56,9 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
             } else if (Ops.kindOf(op).actor() == Actor.OBSERVATION) {
                 actions.add(step);
             } else {
-                actions.set(indexOfActionInProgress, actions.get(indexOfActionInProgress).followedBy(step));
+                actions.set(
+                        indexOfActionInProgress,
+                        actions.get(indexOfActionInProgress).followedBy(step));
             }
             machine = step.after;
         }

@@ -80,7 +80,8 @@ final class ActionSteps {
                 Pmd.Split.class,
                 ZeroPage.Remap.class);
         continuesWith(Mprotect.class, Mprotect.ClearTags.class, Mprotect.ChangePte.class, Batch.Protect.class);
-        continuesWith(Mremap.class, Mremap.Clear.class, Mremap.MovePte.class, Batch.Move.class, Zap.class, Batch.Zap.class);
+        continuesWith(
+                Mremap.class, Mremap.Clear.class, Mremap.MovePte.class, Batch.Move.class, Zap.class, Batch.Zap.class);
         continuesWith(Munmap.class, Zap.class, Batch.Zap.class);
         continuesWith(
                 Pageout.Isolate.class,
@@ -119,7 +120,8 @@ final class ActionSteps {
                 LargeSwapIn.Map.class,
                 Shmem.SwapIn.class,
                 WritableSwapIn.class);
-        continuesWith(Swapoff.class, Unuse.class, Shmem.Unuse.class, FreeSwap.class, Readahead.class, Swapoff.Finish.class);
+        continuesWith(
+                Swapoff.class, Unuse.class, Shmem.Unuse.class, FreeSwap.class, Readahead.class, Swapoff.Finish.class);
 
         impossible(
                 "it needs a race between two steps of a kernel path",

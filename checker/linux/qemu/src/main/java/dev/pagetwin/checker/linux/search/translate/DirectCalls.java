@@ -139,7 +139,8 @@ record DirectCalls(Script script, Bounds bounds) {
     private void addMremap(Mremap step) throws Untranslatable {
         int keptPages = Math.min(step.len(), step.size());
         if (keptPages < step.len()) {
-            script.add(script.callOn(CallType.MUNMAP, step.mm(), Va.of(step.va().index() + keptPages), step.len() - keptPages));
+            script.add(script.callOn(
+                    CallType.MUNMAP, step.mm(), Va.of(step.va().index() + keptPages), step.len() - keptPages));
         }
         Va to = step.to();
         if (to != null || step.size() > keptPages) {
@@ -154,7 +155,9 @@ record DirectCalls(Script script, Bounds bounds) {
     }
 
     private Call onFilePage(CallType type, Offset offset) {
-        return script.callByAnyProcess(type).with(Arg.OFF, offset.index() * script.scale).with(Arg.LEN, script.scale);
+        return script.callByAnyProcess(type)
+                .with(Arg.OFF, offset.index() * script.scale)
+                .with(Arg.LEN, script.scale);
     }
 
     private Call onGranule(Call call, int granule) {

@@ -103,7 +103,8 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         } else if (op instanceof Batch.Free step) {
             script.add(script.callOn(CallType.FREE, mappings().rangeOfFolioAt(step.mm(), step.va())));
         } else if (op instanceof Readahead step) {
-            List<Range> usersOfSlot = mappings().rangesWhere((mm, va) -> mappings().isSwappedTo(step.slot(), mm, va));
+            List<Range> usersOfSlot =
+                    mappings().rangesWhere((mm, va) -> mappings().isSwappedTo(step.slot(), mm, va));
             script.add(script.callOn(CallType.WILLNEED, firstOf(usersOfSlot)));
         } else {
             // A swapon is handled, but needs no call: the guest's swapoff call switches the device on again.

@@ -59,7 +59,9 @@ final class BuildFileHunks {
                 && !change.after().isEmpty()) {
             // These languages are not built. The whole hunk gets a single line, as a deletion does.
             return HunkProbes.ofDeletion(
-                    change, hunk, new ProbedLine(Math.max(1, hunk.newStart()), Probe.FILE_NOT_BUILT, /* folded= */ false));
+                    change,
+                    hunk,
+                    new ProbedLine(Math.max(1, hunk.newStart()), Probe.FILE_NOT_BUILT, /* folded= */ false));
         }
         if (!MAKEFILE.matcher(change.path()).matches()) {
             return HunkProbes.withoutCode(change, hunk);

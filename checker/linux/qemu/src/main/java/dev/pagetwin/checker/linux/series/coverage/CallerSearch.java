@@ -50,7 +50,11 @@ final class CallerSearch {
     private final List<String> unusedInterfaces = new ArrayList<>();
 
     CallerSearch(
-            PatchedTree tree, LineTable table, CompiledCode compiledCode, BitSet executed, Predicate<KnobDeclaration> isUsedByRun) {
+            PatchedTree tree,
+            LineTable table,
+            CompiledCode compiledCode,
+            BitSet executed,
+            Predicate<KnobDeclaration> isUsedByRun) {
         this.tree = tree;
         this.table = table;
         this.compiledCode = compiledCode;
@@ -145,7 +149,8 @@ final class CallerSearch {
         if (definition == null) {
             return true;
         }
-        return canReachUseOf(node.name, tree.patchedFile(definition.path()), definition.local(), /* expectsUse= */ true);
+        return canReachUseOf(
+                node.name, tree.patchedFile(definition.path()), definition.local(), /* expectsUse= */ true);
     }
 
     /**
@@ -230,6 +235,8 @@ final class CallerSearch {
         if (!unusedInterfaces.isEmpty()) {
             return Optional.of(Reason.of(Reason.Kind.UNUSED_INTERFACE, unusedInterfaces));
         }
-        return uncalledFunctions.isEmpty() ? Optional.empty() : Optional.of(Reason.of(Reason.Kind.NO_CALLER, uncalledFunctions));
+        return uncalledFunctions.isEmpty()
+                ? Optional.empty()
+                : Optional.of(Reason.of(Reason.Kind.NO_CALLER, uncalledFunctions));
     }
 }

@@ -92,7 +92,9 @@ record Conditionals(List<Arm> arms) {
      * which only carries the reason. If nested arms are left out, the outermost arm gives the reason.
      */
     Probe probeOfLeftOutLine(int line) {
-        return outermostExcludingArm(line).map(arm -> Probe.withoutInstructions(arm.whyLeftOut)).orElse(Probe.NOTHING_TO_RUN);
+        return outermostExcludingArm(line)
+                .map(arm -> Probe.withoutInstructions(arm.whyLeftOut))
+                .orElse(Probe.NOTHING_TO_RUN);
     }
 
     private Optional<Arm> outermostExcludingArm(int line) {

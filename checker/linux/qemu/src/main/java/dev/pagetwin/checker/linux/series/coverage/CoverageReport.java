@@ -83,10 +83,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
 
     /** Returns the unset knobs that guard any gap. */
     List<Knob> guardingKnobs() {
-        return gaps.stream()
-                .flatMap(gap -> gap.knobs().stream())
-                .distinct()
-                .toList();
+        return gaps.stream().flatMap(gap -> gap.knobs().stream()).distinct().toList();
     }
 
     /**
@@ -104,7 +101,8 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         if (linesExpectedToRun() == 0) {
             return lines().isEmpty() ? "no executable line changed" : "no changed line is known to have run";
         }
-        return String.format(Locale.ROOT, "%,d of %s ran", count(Status.RAN), Phrases.count(linesExpectedToRun(), "changed line"));
+        return String.format(
+                Locale.ROOT, "%,d of %s ran", count(Status.RAN), Phrases.count(linesExpectedToRun(), "changed line"));
     }
 
     /** Returns one line such as {@code 14 of 16 changed lines ran, in 2 of 3 functions}. */

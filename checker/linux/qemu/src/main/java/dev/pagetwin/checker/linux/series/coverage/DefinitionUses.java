@@ -71,7 +71,8 @@ final class DefinitionUses {
         boolean isGlobalVariable = !words.contains("static") && words.contains("=") && words.contains(";");
         boolean isVisibleElsewhere = definingFile.path().endsWith(".h") || isGlobalVariable;
         // The deeper the chain of definitions, the fewer files are searched, which bounds the total work.
-        List<SourceFile> users = isVisibleElsewhere ? tree.filesMentioning(name, MAX_FILES / nestingDepth) : List.of(definingFile);
+        List<SourceFile> users =
+                isVisibleElsewhere ? tree.filesMentioning(name, MAX_FILES / nestingDepth) : List.of(definingFile);
         List<Probe> found = new ArrayList<>();
         for (SourceFile user : users) {
             // In a file with its own definition of the name, the name means something else.

@@ -43,7 +43,8 @@ public final class DeletedLines {
         // Only the lines matter here, and not whether they ran, so an empty set of executed instructions is passed.
         // Both lists have the same hunks in the same order.
         List<HunkCoverage> patchedHunks = patched.measureLinesOnly(new BitSet()).hunks();
-        List<HunkCoverage> reversedHunks = reversedSeries.measureLinesOnly(new BitSet()).hunks();
+        List<HunkCoverage> reversedHunks =
+                reversedSeries.measureLinesOnly(new BitSet()).hunks();
         for (int i = 0; i < patchedHunks.size(); i++) {
             // Rewritten lines are measured in the patched kernel. The lines of a removed function are left out too,
             // because the deleted calls to it are measured.

@@ -26,13 +26,15 @@ record DeletionProbes(SourceFile before, SourceFile after, Probes probes) {
             return probes.nearby().probeOfCodeAround(after, hunk.newFirst());
         }
         // A deleted definition leaves something to test only if its name is still in use.
-        return Probe.union(deleted.stream().map(unit -> probes.probeOfUses(after, unit)).filter(Probe::hasInstructions));
+        return Probe.union(
+                deleted.stream().map(unit -> probes.probeOfUses(after, unit)).filter(Probe::hasInstructions));
     }
 
     /** Whether the place just before a line is inside a statement, a block or a function. */
     private boolean isInsideCode(int line) {
         // The first unit on or after the line. There is none at the end of the file.
-        OptionalInt nextIndex = after.unitIndexesOnLines(line, Integer.MAX_VALUE).findFirst();
+        OptionalInt nextIndex =
+                after.unitIndexesOnLines(line, Integer.MAX_VALUE).findFirst();
         if (nextIndex.isEmpty()) {
             return false;
         }
@@ -51,8 +53,8 @@ record DeletionProbes(SourceFile before, SourceFile after, Probes probes) {
     int reportedLine(Series.Hunk hunk) {
         // For a hunk that adds no line, a diff gives the line before the deletion as the start.
         int previous = Math.max(1, hunk.newStart());
-        boolean opensBlock =
-                after.unitIndexesOnLines(previous, previous).anyMatch(i -> after.units().get(i).is(Unit.Kind.CONTROL));
+        boolean opensBlock = after.unitIndexesOnLines(previous, previous)
+                .anyMatch(i -> after.units().get(i).is(Unit.Kind.CONTROL));
         return opensBlock ? hunk.newFirst() : previous;
     }
 }

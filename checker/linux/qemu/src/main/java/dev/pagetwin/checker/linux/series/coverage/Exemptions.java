@@ -29,7 +29,8 @@ record Exemptions(PatchedTree tree, List<HunkProbes> hunks, Reachability reachab
         SourceFunction function = tree.functionAt(line.path(), line.number()).orElse(null);
         if (function == null) {
             // The line is in a macro or a table, so the code that uses it decides.
-            return reachability.whyUnreachable(HunkProbes.probeOfLine(hunks, line).instructions());
+            return reachability.whyUnreachable(
+                    HunkProbes.probeOfLine(hunks, line).instructions());
         }
         Optional<Reason> reason = reachability.whyUnreachable(function);
         // A function without a caller is normally exempt, but not if the series itself has added it as dead code.
@@ -51,7 +52,8 @@ record Exemptions(PatchedTree tree, List<HunkProbes> hunks, Reachability reachab
                 .toList();
         for (String path : paths) {
             boolean existedBefore = tree.unpatchedFile(path).words().contains(name);
-            if (existedBefore || tree.patchedFile(path).units().stream().anyMatch(unit -> Reachability.usesName(unit, name))) {
+            if (existedBefore
+                    || tree.patchedFile(path).units().stream().anyMatch(unit -> Reachability.usesName(unit, name))) {
                 return false;
             }
         }

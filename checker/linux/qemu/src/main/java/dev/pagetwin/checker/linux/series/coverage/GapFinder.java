@@ -144,7 +144,8 @@ final class GapFinder {
             return Optional.empty();
         }
         ShortCircuits shortCircuits = new ShortCircuits(tree, executedSource);
-        return functionOf(line).flatMap(function -> shortCircuits.conditionThatMaySkip(function, line.number(), knobVariables));
+        return functionOf(line)
+                .flatMap(function -> shortCircuits.conditionThatMaySkip(function, line.number(), knobVariables));
     }
 
     private Optional<SourceFunction> functionOf(ChangedLine line) {

@@ -24,7 +24,10 @@ record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<ProbedLine> lin
 
     static HunkProbes ofDeletion(Series.FileChange file, Series.Hunk hunk, ProbedLine around) {
         return new HunkProbes(
-                file, hunk, around.probe.equals(Probe.NOTHING_TO_RUN) ? List.of() : List.of(around), /* onlyDeletes= */ true);
+                file,
+                hunk,
+                around.probe.equals(Probe.NOTHING_TO_RUN) ? List.of() : List.of(around),
+                /* onlyDeletes= */ true);
     }
 
     String path() {

@@ -57,7 +57,9 @@ final class LastConditions {
                 .filter(i -> units.get(i).last() >= line && !units.get(i).is(Kind.CLOSE))
                 .findFirst()
                 .orElse(units.size() - 1);
-        return executed.wasEntered(function) ? searchBackwards(function, index, new HashSet<>()) : lastConditionBeforeCalls(function);
+        return executed.wasEntered(function)
+                ? searchBackwards(function, index, new HashSet<>())
+                : lastConditionBeforeCalls(function);
     }
 
     /**
@@ -100,7 +102,9 @@ final class LastConditions {
                 }
                 boolean canBypass = enclosesStart || (!inEarlierBranch && jumpsAway(units, i, depth));
                 // The body of a "do" loop always runs.
-                if (canBypass && !firstWord.equals("do") && executed.anyLineRan(function.path(), unit.first(), unit.last())) {
+                if (canBypass
+                        && !firstWord.equals("do")
+                        && executed.anyLineRan(function.path(), unit.first(), unit.last())) {
                     return Optional.of(Condition.of(tree, function, unit));
                 }
                 if (enclosesStart) {
@@ -114,7 +118,8 @@ final class LastConditions {
     }
 
     /** Searches back from each {@code goto} to a label, and returns the first condition that is found. */
-    private Optional<Condition> lastConditionBeforeGotos(SourceFunction function, String label, Set<String> followedLabels) {
+    private Optional<Condition> lastConditionBeforeGotos(
+            SourceFunction function, String label, Set<String> followedLabels) {
         List<Unit> units = function.units();
         for (int i = 0; i < units.size(); i++) {
             if (units.get(i).words().equals(List.of("goto", label, ";"))) {
@@ -140,7 +145,8 @@ final class LastConditions {
         return units.subList(headIndex + 1, units.size()).stream()
                 .takeWhile(unit -> unit.depth() > branchDepth)
                 .filter(unit -> unit.depth() == branchDepth + 1 && unit.jumps())
-                .anyMatch(jump -> branchDepth == laterCodeDepth || jump.words().get(0).matches("return|goto"));
+                .anyMatch(jump ->
+                        branchDepth == laterCodeDepth || jump.words().get(0).matches("return|goto"));
     }
 
     /** The last condition that ran on the way to a call of a function that was never entered. */
@@ -185,8 +191,9 @@ final class LastConditions {
      */
     private List<SourceFunction> callersOf(SourceFunction callee) {
         // A local function, such as a static function in a C file, can be called only from its own file.
-        List<SourceFile> files =
-                callee.local() ? List.of(tree.patchedFile(callee.path())) : tree.filesMentioning(callee.name(), MAX_FILES);
+        List<SourceFile> files = callee.local()
+                ? List.of(tree.patchedFile(callee.path()))
+                : tree.filesMentioning(callee.name(), MAX_FILES);
         return files.stream()
                 .flatMap(file -> file.functions().stream())
                 .filter(caller -> caller.mentions(callee.name()))

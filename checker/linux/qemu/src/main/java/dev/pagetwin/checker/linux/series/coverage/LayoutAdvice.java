@@ -27,7 +27,8 @@ record LayoutAdvice(PatchedTree tree, List<HunkProbes> hunks) {
         for (HunkProbes hunk : hunks) {
             boolean hasChangedCode = hunk.isInCOrAssembly() && !hunk.lines().isEmpty();
             if (hasChangedCode && layout.mattersTo(wordsOfHunk(hunk.path(), hunk.hunk()), tree.enabledOptions())) {
-                return Optional.of(new SourceLine(hunk.path(), hunk.lines().get(0).line()));
+                return Optional.of(
+                        new SourceLine(hunk.path(), hunk.lines().get(0).line()));
             }
         }
         return Optional.empty();

@@ -44,7 +44,8 @@ final class NearbyProbes {
         if (isGotoLabel) {
             return probeOfCodeAround(file, line);
         }
-        boolean isStatementWithoutCall = target.is(Kind.STATEMENT) && !target.words().contains("(");
+        boolean isStatementWithoutCall =
+                target.is(Kind.STATEMENT) && !target.words().contains("(");
         boolean mayBeFolded = target.jumps() || isStatementWithoutCall;
         return mayBeFolded ? guardingCondition(file, index, line) : Probe.OPTIMISED_AWAY;
     }
@@ -87,9 +88,12 @@ final class NearbyProbes {
      */
     private boolean isRemovedCondition(SourceFile file, int index, Probe probe, int line) {
         int lineAfterCondition = file.units().get(index).last() + 1;
-        int endOfFunction =
-                file.functionAroundUnit(index).stream().mapToInt(Unit::last).max().orElse(line);
-        return code.probeOfLines(file.path(), lineAfterCondition, endOfFunction).instructions()
+        int endOfFunction = file.functionAroundUnit(index).stream()
+                .mapToInt(Unit::last)
+                .max()
+                .orElse(line);
+        return code.probeOfLines(file.path(), lineAfterCondition, endOfFunction)
+                .instructions()
                 .containsAll(probe.instructions());
     }
 

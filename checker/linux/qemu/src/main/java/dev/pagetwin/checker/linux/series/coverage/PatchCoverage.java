@@ -149,7 +149,8 @@ public final class PatchCoverage {
         Probe probeOfAllLines = hunk.probeOfAllLines();
         boolean isOptimisedAway = probeOfAllLines.equals(Probe.OPTIMISED_AWAY);
         return isOptimisedAway
-                ? probes.probeOfFunctionAt(tree.patchedFile(hunk.path()), hunk.hunk().newFirst())
+                ? probes.probeOfFunctionAt(
+                        tree.patchedFile(hunk.path()), hunk.hunk().newFirst())
                 : probeOfAllLines;
     }
 

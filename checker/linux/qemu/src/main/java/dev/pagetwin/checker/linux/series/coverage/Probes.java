@@ -101,7 +101,9 @@ final class Probes {
     /** Returns the probe for the whole function that contains a line. */
     Probe probeOfFunctionAt(SourceFile file, int line) {
         OptionalInt index = file.unitIndexesOnLines(line, Integer.MAX_VALUE).findFirst();
-        return index.isPresent() ? probeOfFunction(file, file.functionAroundUnit(index.getAsInt())) : Probe.NOTHING_TO_RUN;
+        return index.isPresent()
+                ? probeOfFunction(file, file.functionAroundUnit(index.getAsInt()))
+                : Probe.NOTHING_TO_RUN;
     }
 
     /**

@@ -45,7 +45,11 @@ final class Reachability {
 
     /** Prepares searches for a run in which the instructions {@code executed} ran. */
     Reachability(
-            PatchedTree tree, LineTable table, CompiledCode compiledCode, BitSet executed, Predicate<KnobDeclaration> isUsedByRun) {
+            PatchedTree tree,
+            LineTable table,
+            CompiledCode compiledCode,
+            BitSet executed,
+            Predicate<KnobDeclaration> isUsedByRun) {
         this.tree = tree;
         this.table = table;
         this.compiledCode = compiledCode;

@@ -75,6 +75,7 @@ record ShortCircuits(PatchedTree tree, ExecutedSource executed) {
         }
         Stream<Unit> body = function.units().stream().skip(index + 1).takeWhile(unit -> unit.depth() > control.depth());
         // A statement on the same line as the condition proves nothing, since the two share that line's instructions.
-        return body.anyMatch(unit -> unit.first() > control.last() && executed.anyLineRan(function.path(), unit.first(), unit.last()));
+        return body.anyMatch(unit ->
+                unit.first() > control.last() && executed.anyLineRan(function.path(), unit.first(), unit.last()));
     }
 }

@@ -124,7 +124,8 @@ final class SourceHunks {
 
     /** Whether both sides of a hunk have only braces, labels, directives and declarations. */
     private boolean isStructural(Series.Hunk hunk) {
-        return before.hasOnlyStructuralUnits(hunk.oldFirst(), hunk.oldLast()) && after.hasOnlyStructuralUnits(hunk.newFirst(), hunk.newLast());
+        return before.hasOnlyStructuralUnits(hunk.oldFirst(), hunk.oldLast())
+                && after.hasOnlyStructuralUnits(hunk.newFirst(), hunk.newLast());
     }
 
     /** Returns the lines to measure for a hunk: its added lines, or else the code around what it deletes. */
@@ -133,7 +134,8 @@ final class SourceHunks {
         if (lines.stream().anyMatch(probed -> probed.probe().hasInstructions())) {
             // The hunk has other lines that can be measured. So drop each line that was only reindented and has no
             // instruction: it is not new code, and nothing could show that it ran.
-            lines.removeIf(probed -> probed.probe().equals(Probe.OPTIMISED_AWAY) && isOnlyReindented(hunk, probed.line()));
+            lines.removeIf(
+                    probed -> probed.probe().equals(Probe.OPTIMISED_AWAY) && isOnlyReindented(hunk, probed.line()));
         }
         if (!lines.isEmpty()) {
             return new HunkProbes(change, hunk, lines, /* onlyDeletes= */ false);
@@ -162,12 +164,14 @@ final class SourceHunks {
         List<ProbedLine> structuralLines = new ArrayList<>();
         Set<DefinitionKey> definitions = new HashSet<>();
         for (int line : linesWithTokens(hunk)) {
-            List<Unit> units = after.unitIndexesOnLines(line, line).mapToObj(after.units()::get).toList();
+            List<Unit> units = after.unitIndexesOnLines(line, line)
+                    .mapToObj(after.units()::get)
+                    .toList();
             Probe probe = fileIsBuilt ? probes.probeOfLine(after, line) : Probe.FILE_NOT_BUILT;
             boolean inDefinition = units.size() == 1 && units.get(0).is(Unit.Kind.DEFINITION);
             if (inDefinition) {
-                DefinitionKey definition =
-                        new DefinitionKey(units.get(0).first(), probe.whyNoInstructions().kind());
+                DefinitionKey definition = new DefinitionKey(
+                        units.get(0).first(), probe.whyNoInstructions().kind());
                 boolean alreadyCounted = !definitions.add(definition);
                 if (alreadyCounted) {
                     continue;
@@ -208,7 +212,9 @@ final class SourceHunks {
      * may be used as the probe instead. The line is then marked as folded.
      */
     private ProbedLine probedLine(int line, Probe probe) {
-        Probe condition = probe.equals(Probe.OPTIMISED_AWAY) ? probes.nearby().probeOfFoldedLine(after, line) : Probe.NOTHING_TO_RUN;
+        Probe condition = probe.equals(Probe.OPTIMISED_AWAY)
+                ? probes.nearby().probeOfFoldedLine(after, line)
+                : Probe.NOTHING_TO_RUN;
         return condition.hasInstructions()
                 ? new ProbedLine(line, condition, /* folded= */ true)
                 : new ProbedLine(line, probe, /* folded= */ false);

@@ -82,7 +82,8 @@ public final class Stacks {
      * starts.
      */
     private Map<Integer, Long> frameAddresses(String report) {
-        Set<String> programCounters = PROGRAM_COUNTER.matcher(report)
+        Set<String> programCounters = PROGRAM_COUNTER
+                .matcher(report)
                 .results()
                 .map(match -> String.valueOf(match.group(1)))
                 .collect(Collectors.toSet());
@@ -163,7 +164,8 @@ public final class Stacks {
                 .filter(address -> functionStarts.contains(Trace.instruction(address)))
                 .toList();
         Map<Integer, String> files = new HashMap<>();
-        for (Map.Entry<Long, List<InlinePosition>> function : addr2Line.inlineChains(addresses).entrySet()) {
+        for (Map.Entry<Long, List<InlinePosition>> function :
+                addr2Line.inlineChains(addresses).entrySet()) {
             files.put(
                     Trace.instruction(function.getKey()),
                     outermostLine(function.getValue()).path());

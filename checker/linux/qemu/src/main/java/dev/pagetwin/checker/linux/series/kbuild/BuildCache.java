@@ -98,7 +98,8 @@ public final class BuildCache implements Closeable {
     static long parseLimit(@Nullable String value) {
         String gigabytes = value == null || value.isEmpty() ? DEFAULT_GB : value;
         if (!gigabytes.matches("\\d+(\\.\\d+)?")) {
-            throw new BadInput(LIMIT_VARIABLE + ": found '" + gigabytes + "', expected a number of gigabytes, such as 20");
+            throw new BadInput(
+                    LIMIT_VARIABLE + ": found '" + gigabytes + "', expected a number of gigabytes, such as 20");
         }
         return (long) (Double.parseDouble(gigabytes) * BYTES_PER_GB);
     }
@@ -218,7 +219,8 @@ public final class BuildCache implements Closeable {
         List<Entry> entries = new ArrayList<>();
         try {
             for (Path entry : entries(Kind.WORKSPACES, Kind.KERNELS)) {
-                entries.add(new Entry(entry, StateFiles.read(entry.resolve("description")), Directories.totalBytes(entry)));
+                entries.add(
+                        new Entry(entry, StateFiles.read(entry.resolve("description")), Directories.totalBytes(entry)));
             }
         } catch (IOException e) {
             throw new BadInput(root + ": cannot be read, " + Output.reason(e));

@@ -60,7 +60,8 @@ record BuildRecords(Workspace workspace) {
         Map<String, String> lineByText = new LinkedHashMap<>();
         for (String target : targets) {
             String output = StateFiles.read(resolve(target).warningsFile()).replace(workspace.source() + "/", "");
-            Warning.parseAll(target, output).forEach(warning -> lineByText.putIfAbsent(warning.text(), warning.toCacheLine()));
+            Warning.parseAll(target, output)
+                    .forEach(warning -> lineByText.putIfAbsent(warning.text(), warning.toCacheLine()));
         }
         return List.copyOf(lineByText.values());
     }

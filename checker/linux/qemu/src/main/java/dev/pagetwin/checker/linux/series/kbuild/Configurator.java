@@ -27,8 +27,9 @@ record Configurator(Make make, ConfigRequest request) {
      * @throws BadInput if a required option, or an option in the user's fragment, did not take effect
      */
     List<String> configure(Map<String, String> files, List<String> added) throws IOException {
-        List<String> notSetByUser =
-                added.stream().filter(option -> !request.isSetByFragment(option)).toList();
+        List<String> notSetByUser = added.stream()
+                .filter(option -> !request.isSetByFragment(option))
+                .toList();
         Map<String, String> result = runKconfig(digestsOfRules(files), notSetByUser);
         requireRequestedValues(result);
         return notes(result, added);

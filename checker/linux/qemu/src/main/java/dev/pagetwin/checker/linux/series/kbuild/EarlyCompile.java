@@ -48,8 +48,10 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
         if (!seriesWorkspace.baseObjects().hasCompleteBuild()) {
             return false;
         }
-        Set<String> differingFiles = SourceCopy.differences(seriesWorkspace.baseObjects(), seriesWorkspace.baseJob().sources());
-        return differingFiles.size() <= KernelCompiler.FEW_FILES && differingFiles.stream().allMatch(KernelJobs::isCOrAssembly);
+        Set<String> differingFiles = SourceCopy.differences(
+                seriesWorkspace.baseObjects(), seriesWorkspace.baseJob().sources());
+        return differingFiles.size() <= KernelCompiler.FEW_FILES
+                && differingFiles.stream().allMatch(KernelJobs::isCOrAssembly);
     }
 
     private boolean canGenerateBaseHeaders() throws IOException {

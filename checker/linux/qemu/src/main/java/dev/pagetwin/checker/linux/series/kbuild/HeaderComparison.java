@@ -39,7 +39,8 @@ final class HeaderComparison {
     /** The common headers, parsed, either before or after the change. */
     private record ParsedHeaders(TranslationUnit unit, Fingerprints fingerprints) {
         static ParsedHeaders of(Preprocessed code) {
-            return new ParsedHeaders(TranslationUnit.of(/* prefix= */ null, code), Fingerprints.of(/* prefix= */ null, code));
+            return new ParsedHeaders(
+                    TranslationUnit.of(/* prefix= */ null, code), Fingerprints.of(/* prefix= */ null, code));
         }
     }
 
@@ -52,7 +53,11 @@ final class HeaderComparison {
      * @param declaresSameNames whether the headers declare the same names in the same way before and after
      */
     private record CommonHeadersChange(
-            ParsedHeaders before, ParsedHeaders after, ChangedMacros macros, Set<Long> newFingerprints, boolean declaresSameNames) {}
+            ParsedHeaders before,
+            ParsedHeaders after,
+            ChangedMacros macros,
+            Set<Long> newFingerprints,
+            boolean declaresSameNames) {}
 
     /**
      * A warning of the compiler, except that a macro is redefined. A redefinition is harmless here: it arises because a
@@ -148,9 +153,11 @@ final class HeaderComparison {
     }
 
     /** Compares files that share a variant of the common headers, or that use none if {@code commonChange} is null. */
-    private void compareAll(List<CompileCommand> commands, @Nullable CommonHeadersChange commonChange) throws IOException {
-        List<CompileCommand> outdated =
-                commands.stream().filter(command -> mayOwnCodeDiffer(command, commonChange)).toList();
+    private void compareAll(List<CompileCommand> commands, @Nullable CommonHeadersChange commonChange)
+            throws IOException {
+        List<CompileCommand> outdated = commands.stream()
+                .filter(command -> mayOwnCodeDiffer(command, commonChange))
+                .toList();
         patched.runOnSources(outdated);
         for (CompileCommand command : commands) {
             patched.make().progress().reportPhase("finding the users of the changed headers");
@@ -167,7 +174,8 @@ final class HeaderComparison {
         try {
             // A file that uses no common headers is always preprocessed again. Any other file is, if the changed macros
             // or headers may affect its old output.
-            return commonChange == null || commonChange.macros.mayAffect(base.read(command).code(), headers);
+            return commonChange == null
+                    || commonChange.macros.mayAffect(base.read(command).code(), headers);
         } catch (MustCompile e) {
             // recordIfReusable() reads the same output again, and records the reason.
             return true;
@@ -181,13 +189,16 @@ final class HeaderComparison {
      * @param wasPreprocessedAgain false if its old output still holds
      * @throws MustCompile if the change affects the object
      */
-    private void recordIfReusable(CompileCommand command, @Nullable CommonHeadersChange commonChange, boolean wasPreprocessedAgain) throws MustCompile {
+    private void recordIfReusable(
+            CompileCommand command, @Nullable CommonHeadersChange commonChange, boolean wasPreprocessedAgain)
+            throws MustCompile {
         PreprocessorOutput old = base.read(command);
         Preprocessed oldCode = parse(old);
         Preprocessed newCode = wasPreprocessedAgain ? parseChanged(old, patched.read(command)) : oldCode;
         TranslationUnit before = TranslationUnit.of(commonChange == null ? null : commonChange.before.unit, oldCode);
         TranslationUnit after = TranslationUnit.of(commonChange == null ? null : commonChange.after.unit, newCode);
-        byte[] object = Directories.readBytes(patched.make().workspace().objects().resolve(command.object()));
+        byte[] object =
+                Directories.readBytes(patched.make().workspace().objects().resolve(command.object()));
         // movedSince() throws if a used declaration has changed. If the declarations have only moved, applyTo()
         // corrects the line numbers in the object.
         byte[] withNewLineNumbers = after.movedSince(before, headers).applyTo(object);
@@ -204,7 +215,8 @@ final class HeaderComparison {
     }
 
     /** Returns the fingerprints that a file has after the change, and did not have before. */
-    private static Set<Long> newFingerprints(@Nullable CommonHeadersChange commonChange, Preprocessed oldCode, Preprocessed newCode) {
+    private static Set<Long> newFingerprints(
+            @Nullable CommonHeadersChange commonChange, Preprocessed oldCode, Preprocessed newCode) {
         if (commonChange == null) {
             return Fingerprints.of(/* prefix= */ null, newCode).newSince(Fingerprints.of(/* prefix= */ null, oldCode));
         }

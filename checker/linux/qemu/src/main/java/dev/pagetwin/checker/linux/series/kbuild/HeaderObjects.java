@@ -97,14 +97,17 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
     /** Does steps 2 to 4 of the class comment on the active set, and records which objects were reused. */
     private void reuseObjects(Map<String, Overlay.Entry> headers) throws IOException {
         KernelJobs.KernelJob baseJob = seriesWorkspace.baseJob();
-        Make make = seriesWorkspace.configure(baseJob, /* filesWithoutPch= */ Set.of()).make();
+        Make make = seriesWorkspace
+                .configure(baseJob, /* filesWithoutPch= */ Set.of())
+                .make();
         Preprocessor basePreprocessor = new Preprocessor(make, workspace.preprocessed(), baseJob.key());
         List<CompileCommand> readers = preprocessReaders(basePreprocessor, headers.keySet());
 
         // Put the base's sources into the workspace, with only the changed headers on top.
         Overlay withHeaders = new Overlay(new TreeMap<>(jobs.series().base().files()));
         withHeaders.files().putAll(headers);
-        new SourceCopy(workspace, make.progress()).sync(jobs.disk().withOverlay(withHeaders), /* filesWithoutPch= */ Set.of());
+        new SourceCopy(workspace, make.progress())
+                .sync(jobs.disk().withOverlay(withHeaders), /* filesWithoutPch= */ Set.of());
         ChangedHeaders changed = new ChangedHeaders(this::treePath);
         for (Map.Entry<String, Overlay.Entry> header : headers.entrySet()) {
             changed.add(
@@ -114,7 +117,8 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
         }
 
         ObjectSet set = workspace.activeSet();
-        Preprocessor patchedPreprocessor = new Preprocessor(make, set.directory().resolve("preprocessed"), /* versionKey= */ "");
+        Preprocessor patchedPreprocessor =
+                new Preprocessor(make, set.directory().resolve("preprocessed"), /* versionKey= */ "");
         HeaderComparison comparison = new HeaderComparison(basePreprocessor, patchedPreprocessor, changed);
         Map<String, byte[]> reusable = comparison.findReusable(readers);
         Directories.delete(patchedPreprocessor.directory());

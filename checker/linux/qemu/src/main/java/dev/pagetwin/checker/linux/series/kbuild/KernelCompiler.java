@@ -59,9 +59,12 @@ final class KernelCompiler {
             workspace.activeSet().set(State.BUILT, job.key());
             // An intact kernel in the cache is not replaced, as another run may be booting it.
             if (!CachedKernel.isIntact(seriesWorkspace.kernelDirectory(job))) {
-                workspace.cache().publish(
-                        seriesWorkspace.kernelDirectory(job),
-                        directory -> CachedKernel.store(directory, version.make(), tools, job.name(), version.notes()));
+                workspace
+                        .cache()
+                        .publish(
+                                seriesWorkspace.kernelDirectory(job),
+                                directory -> CachedKernel.store(
+                                        directory, version.make(), tools, job.name(), version.notes()));
             }
             return compiled;
         } catch (CompileError e) {
@@ -137,7 +140,10 @@ final class KernelCompiler {
         if (broken != null) {
             suspects.addAll(broken.sources());
         } else if (job == seriesWorkspace.baseJob()) {
-            seriesWorkspace.editedInBase().stream().filter(this::hasObject).limit(FEW_FILES).forEach(suspects::add);
+            seriesWorkspace.editedInBase().stream()
+                    .filter(this::hasObject)
+                    .limit(FEW_FILES)
+                    .forEach(suspects::add);
         }
         return suspects;
     }
@@ -145,6 +151,7 @@ final class KernelCompiler {
     /** Whether a path is a C or assembly file, and the active set has its object file. */
     boolean hasObject(String path) {
         String object = path.replaceFirst("[cS]$", "o");
-        return KernelJobs.isCOrAssembly(path) && Files.exists(workspace.objects().resolve(object));
+        return KernelJobs.isCOrAssembly(path)
+                && Files.exists(workspace.objects().resolve(object));
     }
 }

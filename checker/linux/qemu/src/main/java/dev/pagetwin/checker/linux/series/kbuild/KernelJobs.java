@@ -24,7 +24,8 @@ import java.util.regex.Pattern;
  * @param disk the user's tree as it is
  * @param otherKeyInputs the other inputs of a build, such as the compiler
  */
-record KernelJobs(Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String otherKeyInputs) {
+record KernelJobs(
+        Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String otherKeyInputs) {
     /**
      * The files that a build only compiles into the kernel, and never runs on the host. Any header, and a C file
      * elsewhere, may be part of a host program.
@@ -48,7 +49,12 @@ record KernelJobs(Path tree, Snapshot disk, String release, Series series, Confi
      * @param key the cache key, which is equal for versions that give the same kernel
      */
     record KernelJob(
-            Snapshot sources, ConfigRequest config, Set<String> filesWithoutPch, List<String> addedOptions, String name, String key) {}
+            Snapshot sources,
+            ConfigRequest config,
+            Set<String> filesWithoutPch,
+            List<String> addedOptions,
+            String name,
+            String key) {}
 
     /** Returns the paths in which any version differs from the user's tree. */
     private Set<String> pathsInOverlays() {
@@ -86,7 +92,8 @@ record KernelJobs(Path tree, Snapshot disk, String release, Series series, Confi
         List<String> digests = new ArrayList<>();
         for (String path : changedFiles(version)) {
             if (!isNeverRunOnHost(path)) {
-                digests.add(Digest.of(path, VersionFiles.read(tree, version, path).toString()));
+                digests.add(
+                        Digest.of(path, VersionFiles.read(tree, version, path).toString()));
             }
         }
         return digests;

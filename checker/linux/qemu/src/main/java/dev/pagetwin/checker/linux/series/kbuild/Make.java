@@ -59,8 +59,10 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
 
     /** Runs a Kconfig target, such as allnoconfig, with the options in the file {@code request}. */
     void configure(String target, Path request) throws IOException {
-        requireNoError(
-                runner().run(NO_ENVIRONMENT, commandLines().makeCommand("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
+        requireNoError(runner().run(
+                        NO_ENVIRONMENT,
+                        commandLines().makeCommand("KCONFIG_ALLCONFIG=" + request, target),
+                        "configuring"));
     }
 
     /** Builds the host's tools and the generated headers. */
@@ -106,7 +108,9 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     int checkSyntax(boolean hasSameBuildRules, String phase) throws IOException {
         List<String> environment = List.of(skipAllFilesExcept(filesWithoutPch), "PAGETWIN_SYNTAX=1");
         // Try the quick way first: replay the recorded sub-makes. That is possible only if the rules are the same.
-        MakeOutput replayed = hasSameBuildRules ? runner().run(environment, commandLines().replayCommand("--visit", filesWithoutPch), phase) : null;
+        MakeOutput replayed = hasSameBuildRules
+                ? runner().run(environment, commandLines().replayCommand("--visit", filesWithoutPch), phase)
+                : null;
         // Replayed sub-makes generate no headers, which can cause a false error. So after an error, a whole make
         // decides.
         MakeOutput output = replayed == null || replayed.hasError() ? wholeMake(environment, phase) : replayed;
@@ -119,8 +123,10 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
      * the {@code edited} files may have changed since the last Image.
      */
     int relink(Set<String> edited) throws IOException {
-        MakeOutput output =
-                runner().run(NO_ENVIRONMENT, commandLines().replayCommand("--relink", edited), "compiling the changed files");
+        MakeOutput output = runner().run(
+                        NO_ENVIRONMENT,
+                        commandLines().replayCommand("--relink", edited),
+                        "compiling the changed files");
         if (output.status() == NOT_RECORDED) {
             return buildImage(edited);
         }
@@ -165,8 +171,10 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     /** Runs {@code make Image}, with a time estimate for the {@code outdated} objects. */
     private MakeOutput makeImage(List<String> outdated) throws IOException {
         Consumer<List<String>> updateEstimate = progress.startEstimate(workspace.source(), outdated);
-        return requireNoError(
-                runner().run(NO_ENVIRONMENT, commandLines().makeCommand("Image"), outputSoFar -> updateEstimate.accept(outputSoFar.startedObjects())));
+        return requireNoError(runner().run(
+                        NO_ENVIRONMENT,
+                        commandLines().makeCommand("Image"),
+                        outputSoFar -> updateEstimate.accept(outputSoFar.startedObjects())));
     }
 
     /** Throws a {@link CompileError} unless make has succeeded and has left both the Image and vmlinux. */
@@ -190,8 +198,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
         Path list = Files.write(workspace.objects().resolve(".commands"), commands);
         List<String> program = commandLines().inObjectDirectory();
         // xargs gives each line of the list to a shell of its own.
-        program.addAll(
-                List.of("xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.PARALLEL_JOBS, "sh", "-c"));
+        program.addAll(List.of(
+                "xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.PARALLEL_JOBS, "sh", "-c"));
         MakeOutput output = runner().run(NO_ENVIRONMENT, program, phase);
         Files.delete(list);
         return output;
@@ -209,7 +217,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
         List<String> withoutSuffix =
                 files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList();
         Consumer<List<String>> updateEstimate = progress.startEstimate(workspace.source(), withoutSuffix);
-        MakeOutput output = runner().run(NO_ENVIRONMENT, program, outputSoFar -> updateEstimate.accept(outputSoFar.startedObjects()));
+        MakeOutput output = runner().run(
+                        NO_ENVIRONMENT, program, outputSoFar -> updateEstimate.accept(outputSoFar.startedObjects()));
         if (output.status() != 0) {
             throw new Unsupported("--gdb: cannot add debug information; see " + runner().saveLog(output));
         }

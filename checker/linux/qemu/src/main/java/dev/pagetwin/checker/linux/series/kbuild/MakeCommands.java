@@ -22,7 +22,8 @@ record MakeCommands(Workspace workspace, Toolchain tools) {
 
     /** Returns the command line that runs make with these targets and options. */
     List<String> makeCommand(String... arguments) {
-        List<String> make = new ArrayList<>(List.of("make", "-j" + BuildProgress.PARALLEL_JOBS, "--no-print-directory"));
+        List<String> make =
+                new ArrayList<>(List.of("make", "-j" + BuildProgress.PARALLEL_JOBS, "--no-print-directory"));
         make.addAll(List.of("O=" + workspace.objects(), "MAKE=" + subMake()));
         make.addAll(tools.kbuildVariables());
         make.addAll(List.of("CC=" + compilerWrapper() + " " + tools.compiler(), "COMPILER_FLAGS=" + tools.flags()));

@@ -76,8 +76,8 @@ record MakeOutput(String text, int status) {
         if (status == 0) {
             return false;
         }
-        boolean stoppedOnPurpose =
-                !objectsWithExitStatus(SKIPPED).isEmpty() || !objectsWithExitStatus(PARSED).isEmpty();
+        boolean stoppedOnPurpose = !objectsWithExitStatus(SKIPPED).isEmpty()
+                || !objectsWithExitStatus(PARSED).isEmpty();
         return failedOnHost() || SOURCE_ERROR.matcher(text).find() || !stoppedOnPurpose;
     }
 

@@ -82,10 +82,15 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
         for (int patchIndex = 0; patchIndex < patches.size() - 1; patchIndex++) {
             Set<String> sources = sourcesToCheck(patchIndex, includerByFile);
             boolean isAlreadyCompiled = isCompiledByFinalBuild(patchIndex, sources, includerByFile);
-            key = Digest.of(key, patches.get(patchIndex).after().toString(), sources.toString(), String.valueOf(isAlreadyCompiled));
+            key = Digest.of(
+                    key,
+                    patches.get(patchIndex).after().toString(),
+                    sources.toString(),
+                    String.valueOf(isAlreadyCompiled));
             Path resultFile = cache.leaseResultFile(key);
             if (isAlreadyCompiled) {
-                MiddlePatch passed = new MiddlePatch(patchIndex + 1, MiddlePatch.Status.COMPILES, /* files= */ 0, List.of());
+                MiddlePatch passed =
+                        new MiddlePatch(patchIndex + 1, MiddlePatch.Status.COMPILES, /* files= */ 0, List.of());
                 StateFiles.write(resultFile, passed.text());
             }
             plan.add(new PlannedCheck(patchIndex, sources, resultFile));
@@ -107,8 +112,9 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
     private Set<String> sourcesToCheck(int patchIndex, Map<String, String> includerByFile) throws IOException {
         Series series = jobs.series();
         Overlay version = series.patches().get(patchIndex).after();
-        Overlay previous =
-                patchIndex == 0 ? series.base() : series.patches().get(patchIndex - 1).after();
+        Overlay previous = patchIndex == 0
+                ? series.base()
+                : series.patches().get(patchIndex - 1).after();
         Set<String> paths = jobs.changedFiles(previous, version);
         for (String path : List.copyOf(paths)) {
             if (!KernelJobs.isCOrAssembly(path)) {
@@ -157,7 +163,8 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
     private boolean isCompiledByFinalBuild(int patchIndex, Set<String> sources, Map<String, String> includerByFile)
             throws IOException {
         Series series = jobs.series();
-        Set<String> changedLater = jobs.changedFiles(series.patches().get(patchIndex).after(), series.patched());
+        Set<String> changedLater =
+                jobs.changedFiles(series.patches().get(patchIndex).after(), series.patched());
         for (String path : changedLater) {
             boolean isOrdinaryCFile = KernelJobs.isNeverRunOnHost(path) && !includerByFile.containsKey(path);
             if (!isOrdinaryCFile || sources.contains(path)) {
@@ -196,7 +203,8 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
                     workspace.configure(workspace.jobFor(patches.get(patchIndex).after()), sources);
             boolean editsNoBuildFile = version.edited().stream().allMatch(path -> path.matches(".*\\.[chS]"));
             boolean hasSameBuildRules = version.hasSameBuildRules() && editsNoBuildFile;
-            int files = version.make().checkSyntax(hasSameBuildRules, "compiling patch " + number + " of " + patches.size());
+            int files = version.make()
+                    .checkSyntax(hasSameBuildRules, "compiling patch " + number + " of " + patches.size());
             return new MiddlePatch(number, MiddlePatch.Status.COMPILES, files, List.of());
         } catch (CompileError e) {
             return new MiddlePatch(number, MiddlePatch.Status.BROKEN, /* files= */ 0, e.output());

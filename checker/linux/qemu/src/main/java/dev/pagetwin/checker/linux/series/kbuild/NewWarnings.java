@@ -29,7 +29,8 @@ record NewWarnings(SeriesWorkspace workspace, BuildCache cache) {
             // The base was compiled with a precompiled header and other flags, which can hide a warning. So compile
             // these files of the base exactly as kbuild would, before the series is blamed.
             Path result = cache.leaseResultFile(Digest.of(base.directory().toString(), sources.toString()));
-            workspace.runOnScratchObjects(() -> Files.exists(result), locked -> StateFiles.write(result, warningsOfBase(sources)));
+            workspace.runOnScratchObjects(
+                    () -> Files.exists(result), locked -> StateFiles.write(result, warningsOfBase(sources)));
             before.addAll(Warning.read(result));
         }
         return Warning.added(before, after);

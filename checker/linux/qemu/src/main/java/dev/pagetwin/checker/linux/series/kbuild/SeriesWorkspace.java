@@ -153,7 +153,8 @@ final class SeriesWorkspace {
         if (adaptedToHeaders.isPresent()) {
             // Which objects are reused depends on this version's headers, so the set's key must cover them. The
             // digests of the host code do, because a host program may include any header.
-            String key = Digest.of(hostCodeDigest, jobs.digestsOfHostCode(version).toString());
+            String key =
+                    Digest.of(hostCodeDigest, jobs.digestsOfHostCode(version).toString());
             workspace.useSeries(adaptedToHeaders.get(), key, jobs.changedFiles(version));
         } else {
             workspace.useSeries(baseObjects(), hostCodeDigest, jobs.changedFiles(version));

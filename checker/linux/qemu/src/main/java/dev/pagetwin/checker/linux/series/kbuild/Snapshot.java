@@ -90,7 +90,8 @@ public final class Snapshot {
         if (digestByPath != null) {
             return digestByPath;
         }
-        SortedMap<String, String> digests = disk == null ? digestsOnDisk.digestByPath() : new TreeMap<>(disk.digestByPath());
+        SortedMap<String, String> digests =
+                disk == null ? digestsOnDisk.digestByPath() : new TreeMap<>(disk.digestByPath());
         overlay.files().forEach((path, entry) -> {
             if (entry.kind() == Overlay.Kind.DELETED || SourceFilter.isUnusedOnArm64(path)) {
                 digests.remove(path);
@@ -110,7 +111,8 @@ public final class Snapshot {
     Overlay.Entry read(String path) throws IOException {
         Overlay.Entry entry = VersionFiles.read(tree, overlay, path);
         // A file with an unchanged stamp is not hashed again, since hashing every file would take too long.
-        if (!hasListedStamp(path) && !VersionFiles.digestOfFile(entry).equals(digestByPath().get(path))) {
+        if (!hasListedStamp(path)
+                && !VersionFiles.digestOfFile(entry).equals(digestByPath().get(path))) {
             throw new BadInput(tree.resolve(path) + ": changed while the tree was being read; run the command again");
         }
         return entry;

@@ -55,7 +55,8 @@ public record Warning(String object, String text, String code) {
         Set<String> seen = new HashSet<>();
         for (Warning old : before) {
             if (seen.add(old.text)
-                    && !removeFirst(added, warning -> warning.equalsIgnoringPosition(old) && warning.code.equals(old.code))) {
+                    && !removeFirst(
+                            added, warning -> warning.equalsIgnoringPosition(old) && warning.code.equals(old.code))) {
                 unmatched.add(old);
             }
         }

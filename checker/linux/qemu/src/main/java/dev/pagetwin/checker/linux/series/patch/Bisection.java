@@ -90,7 +90,9 @@ public final class Bisection {
             return culpritAt(firstBad, name(firstBad));
         }
         String range = "one of " + (lastGood + 1) + " to " + firstBad
-                + (nextVersionToTest().isEmpty() ? " (the kernels between them could not be built or run)" : " (not bisected)");
+                + (nextVersionToTest().isEmpty()
+                        ? " (the kernels between them could not be built or run)"
+                        : " (not bisected)");
         List<Integer> suspects = suspects();
         if (suspects.isEmpty()) {
             return culpritAt(firstBad, range);

@@ -48,7 +48,8 @@ record Git(Path directory, Path scratch) {
                 .withEnvironment("SCRATCH", scratch.toString())
                 .withEnvironment("GIT_INDEX_FILE", scratch.resolve(INDEX).toString())
                 // Below another repository, git apply would skip every file and succeed.
-                .withEnvironment("GIT_CEILING_DIRECTORIES", Directories.parent(directory).toString())
+                .withEnvironment(
+                        "GIT_CEILING_DIRECTORIES", Directories.parent(directory).toString())
                 .run(scratch, Duration.ofMinutes(10));
         if (result.code() == NOT_FOUND) {
             throw new SetupException("git: not found; install it to read patches");

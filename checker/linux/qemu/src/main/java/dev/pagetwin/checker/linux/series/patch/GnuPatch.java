@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.series.patch;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import java.io.IOException;
@@ -10,7 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 /** Runs GNU patch for a {@link ScratchTree}, and turns its output into errors and notes for the user. */
 final class GnuPatch {
@@ -32,8 +33,9 @@ final class GnuPatch {
      * hunks, a line that starts with a bar, a parenthesis or a dash, and the advice about a missing file. The last
      * alternative is empty, and matches an empty line.
      */
-    private static final Pattern UNINFORMATIVE = Pattern.compile("Hunk #\\d+ succeeded .*|\\d+ out of \\d+ hunks? .*|[|(-].*"
-            + "|can't find file .*|Perhaps you .*|The text leading .*|");
+    private static final Pattern UNINFORMATIVE =
+            Pattern.compile("Hunk #\\d+ succeeded .*|\\d+ out of \\d+ hunks? .*|[|(-].*"
+                    + "|can't find file .*|Perhaps you .*|The text leading .*|");
 
     private GnuPatch() {}
 

@@ -58,7 +58,9 @@ final class PatchLines {
 
     /** Whether the current line or any later one starts with a match. */
     boolean anyRemainingStartsWith(Pattern pattern) {
-        return lines.stream().skip(position).anyMatch(line -> pattern.matcher(line).lookingAt());
+        return lines.stream()
+                .skip(position)
+                .anyMatch(line -> pattern.matcher(line).lookingAt());
     }
 
     void replaceCurrent(String line) {
@@ -75,8 +77,9 @@ final class PatchLines {
     /** Returns the error for finding the current line where something else was expected. */
     BadInput unexpected(String expected) {
         String where = firstLine == UNKNOWN_LINE_NUMBER ? "" : "line " + (firstLine + position) + ": ";
-        String found =
-                position < lines.size() ? "'" + Output.oneLine(Git.decodeUtf8(current())) + "'" : "the end of the patch";
+        String found = position < lines.size()
+                ? "'" + Output.oneLine(Git.decodeUtf8(current())) + "'"
+                : "the end of the patch";
         return new BadInput(where + "found " + found + ", expected " + expected);
     }
 }

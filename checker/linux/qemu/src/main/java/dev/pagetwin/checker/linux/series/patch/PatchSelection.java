@@ -84,7 +84,8 @@ final class PatchSelection {
         record PartialThread(Set<String> ids, List<Integer> positions) {}
         List<PartialThread> threads = new ArrayList<>();
         for (int i = 0; i < mails.size(); i++) {
-            PartialThread joined = new PartialThread(new HashSet<>(mails.get(i).references()), new ArrayList<>(List.of(i)));
+            PartialThread joined =
+                    new PartialThread(new HashSet<>(mails.get(i).references()), new ArrayList<>(List.of(i)));
             if (!mails.get(i).id().isEmpty()) {
                 joined.ids().add(mails.get(i).id());
             }

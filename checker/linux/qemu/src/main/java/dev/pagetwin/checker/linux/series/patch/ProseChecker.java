@@ -162,7 +162,8 @@ final class ProseChecker {
         boolean isIndentedByTab = lines.current().startsWith("\t", 1);
         boolean looksLikeCode = isIndentedByTab || (!isBulletOrName && (followsContext || startsReplacement));
         if (place == Place.NEXT_TO_HUNK || looksLikeCode) {
-            throw lines.unexpected("no change outside a hunk; the hunk header above is damaged, or counts too few lines");
+            throw lines.unexpected(
+                    "no change outside a hunk; the hunk header above is damaged, or counts too few lines");
         }
         if (!isBulletOrName) {
             possiblyLostChanges.add(lines.current().strip());

@@ -50,7 +50,8 @@ final class Repository {
         }
         Map<String, Overlay.Entry> base = filesThatDiffer("HEAD");
         Path tree = git.directory();
-        for (String path : Git.splitAtNuls(git.output(name, Git.NO_INPUT, "ls-files", "-z", "--others", "--exclude-standard"))) {
+        for (String path :
+                Git.splitAtNuls(git.output(name, Git.NO_INPUT, "ls-files", "-z", "--others", "--exclude-standard"))) {
             if (isNewSourceFile(tree, path)) {
                 base.putIfAbsent(path, Versions.ABSENT);
             }

@@ -135,7 +135,8 @@ final class ScratchTree {
         }
         Map<String, Overlay.Entry> files = new HashMap<>();
         for (Path path : paths) {
-            files.put(path.toString(), present.contains(path) ? Versions.readEntry(copy.resolve(path)) : Versions.ABSENT);
+            files.put(
+                    path.toString(), present.contains(path) ? Versions.readEntry(copy.resolve(path)) : Versions.ABSENT);
         }
         return files;
     }

@@ -145,7 +145,8 @@ public final class SeriesReader {
             return;
         }
         // git prints the tree IDs of both commits, which are equal if the commits have the same files.
-        Subprocess.Result trees = new Git(tree, git.scratch()).run(Git.NO_INPUT, "rev-parse", commit + "^{tree}", "HEAD^{tree}");
+        Subprocess.Result trees =
+                new Git(tree, git.scratch()).run(Git.NO_INPUT, "rev-parse", commit + "^{tree}", "HEAD^{tree}");
         if (!trees.succeeded()) {
             notes.add(Notes.Kind.BASE, name + " is not in the tree's repository");
         } else if (trees.out().lines().distinct().count() > 1) {

@@ -28,7 +28,12 @@ record SubjectLine(String text, String title, Revision revision, int number, int
     }
 
     static SubjectLine untagged(String name) {
-        return new SubjectLine(name, name, new Revision(/* rfc= */ false, /* version= */ 1, /* resend= */ false), /* number= */ 1, /* total= */ 0);
+        return new SubjectLine(
+                name,
+                name,
+                new Revision(/* rfc= */ false, /* version= */ 1, /* resend= */ false),
+                /* number= */ 1,
+                /* total= */ 0);
     }
 
     static SubjectLine of(String text) {

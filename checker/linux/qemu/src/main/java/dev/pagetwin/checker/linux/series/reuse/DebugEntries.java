@@ -102,7 +102,9 @@ final class DebugEntries {
     /** Reads all abbreviations, and returns the attributes of each by its code. */
     private Map<Integer, List<Attribute>> readAbbreviations() {
         Map<Integer, List<Attribute>> attributesByCode = new HashMap<>();
-        for (int code = Leb128.readUnsigned(abbreviations); code != END_OF_LIST; code = Leb128.readUnsigned(abbreviations)) {
+        for (int code = Leb128.readUnsigned(abbreviations);
+                code != END_OF_LIST;
+                code = Leb128.readUnsigned(abbreviations)) {
             // Skip the tag, and the byte that says whether the entry has children.
             Leb128.readUnsigned(abbreviations);
             abbreviations.get();
@@ -136,7 +138,8 @@ final class DebugEntries {
                 // definition inherits the file of that declaration.
                 case AT_SPECIFICATION -> file = fileByEntry.getOrDefault(value, NO_FILE);
                 case AT_DECL_FILE, AT_CALL_FILE -> file = value;
-                case AT_DECL_LINE, AT_CALL_LINE -> writeLine(attribute, offset, moved.newLineNumber(files.get(file), value));
+                case AT_DECL_LINE, AT_CALL_LINE ->
+                    writeLine(attribute, offset, moved.newLineNumber(files.get(file), value));
                 default -> {}
             }
         }

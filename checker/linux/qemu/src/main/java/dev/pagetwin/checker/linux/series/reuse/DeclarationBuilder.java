@@ -253,7 +253,8 @@ final class DeclarationBuilder {
         List<String> pooledMentions = new ArrayList<>(mentions);
         pooledMentions.replaceAll(word -> identifierPool.computeIfAbsent(word, first -> first));
         // A function's name reaches the object, in kallsyms and through __func__. So does __COUNTER__ in that name.
-        boolean counterInName = outline.isFunctionDefinition() && outline.functionName().contains(Preprocessed.COUNTER);
+        boolean counterInName =
+                outline.isFunctionDefinition() && outline.functionName().contains(Preprocessed.COUNTER);
         return new Declaration(
                 text.toString(),
                 layout.toString(),

@@ -95,7 +95,9 @@ public final class Preprocessed {
          * line number ends with the file name's closing quote.
          */
         private static int endOfPiece(String output, int start) {
-            for (int newlineBeforeMarker = output.indexOf("\n# ", start); newlineBeforeMarker >= 0; newlineBeforeMarker = output.indexOf("\n# ", newlineBeforeMarker + 1)) {
+            for (int newlineBeforeMarker = output.indexOf("\n# ", start);
+                    newlineBeforeMarker >= 0;
+                    newlineBeforeMarker = output.indexOf("\n# ", newlineBeforeMarker + 1)) {
                 int endOfMarker = output.indexOf('\n', newlineBeforeMarker + 1);
                 boolean endsWithFileName = output.startsWith("\"", endOfMarker - 1);
                 if (!endsWithFileName) {

@@ -50,8 +50,9 @@ public final class CReproducer {
         Program program = cex.finding().program();
         Failure failure = cex.finding().failure();
         Violation.Mismatch wrongValue = failure.mismatch();
-        List<ReproducerCheck> checks =
-                wrongValue == null ? List.of() : List.of(ReproducerCheck.ofRecordedFailure(program, failure.call(), wrongValue));
+        List<ReproducerCheck> checks = wrongValue == null
+                ? List.of()
+                : List.of(ReproducerCheck.ofRecordedFailure(program, failure.call(), wrongValue));
         List<String> leakCounters = failure.source() == Failure.Source.LEAK ? List.of(failure.subject()) : List.of();
         ReproducerTables tables = new ReproducerTables(
                 failure.title(),
@@ -130,7 +131,8 @@ public final class CReproducer {
                 CSources.EXECUTOR.body(CSources.PROTOCOL_HEADER).lines().toList()) {
             // Wrap the long lines of that header, except for preprocessor directives, which must stay on one line.
             boolean wraps = line.length() > KernelCexText.WIDTH && !line.startsWith("#");
-            text.append(wraps ? String.join("\n\t", ReproducerComment.wrap(line)) : line).append('\n');
+            text.append(wraps ? String.join("\n\t", ReproducerComment.wrap(line)) : line)
+                    .append('\n');
         }
         text.append(executorFile("reproducer.h")).append(tables.toC());
         for (String header : CSources.EXECUTOR.withIncludes("program.h")) {

@@ -68,7 +68,8 @@ final class Expectations {
                     ? ReproducerCheck.Rule.ONE_OF
                     : ReproducerCheck.Rule.NONE_OF;
             ReproducerCheck.Span granule = ReproducerCheck.Span.of(call.get(Arg.GRANULE));
-            checks.add(new ReproducerCheck(callNumber, ReproducerCheck.ObservedField.FAULT, pages.span, granule, rule, NO_FAULT));
+            checks.add(new ReproducerCheck(
+                    callNumber, ReproducerCheck.ObservedField.FAULT, pages.span, granule, rule, NO_FAULT));
         }
         return checks;
     }
@@ -99,7 +100,8 @@ final class Expectations {
 
     /** Returns the checks of the data or tags that a call reads. */
     private static List<ReproducerCheck> readChecks(Memory memory, int callNumber, Call call, Content.Field field) {
-        ReproducerCheck.ObservedField seen = field == Content.Field.TAG ? ReproducerCheck.ObservedField.TAG : ReproducerCheck.ObservedField.DATA;
+        ReproducerCheck.ObservedField seen =
+                field == Content.Field.TAG ? ReproducerCheck.ObservedField.TAG : ReproducerCheck.ObservedField.DATA;
         int granuleCount = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
         IntFunction<Set<Content>> visible = page -> visibleContents(memory, call, page, field);
         List<ReproducerCheck> checks = new ArrayList<>();

@@ -89,7 +89,8 @@ public final class KernelCexText {
     private static List<String> failingProgramLines(Finding finding) {
         Program program = finding.program();
         Failure failure = finding.failure();
-        List<String> lines = new ArrayList<>(KernelCex.heading(finding, finding.earlier().size()));
+        List<String> lines =
+                new ArrayList<>(KernelCex.heading(finding, finding.earlier().size()));
         lines.addAll(wrap("      ", program.setup().toString()));
         int number = 1;
         for (Step step : program.steps()) {
@@ -139,7 +140,8 @@ public final class KernelCexText {
     /** The warning not to publish, if the failure may be a security bug. */
     private static List<String> securityAdvice(Failure failure) {
         return failure.mayBeSecurityBug()
-                ? Stream.concat(Stream.of(""), wrap("", SECURITY_ADVICE).stream()).toList()
+                ? Stream.concat(Stream.of(""), wrap("", SECURITY_ADVICE).stream())
+                        .toList()
                 : List.of();
     }
 
@@ -180,7 +182,9 @@ public final class KernelCexText {
         if (field == ReproducerCheck.ObservedField.DATA && value == Content.TORN) {
             return "mixed bytes";
         }
-        String name = field == ReproducerCheck.ObservedField.RESULT ? Errno.text(value) : ReproducerCheck.name(field, value, "");
+        String name = field == ReproducerCheck.ObservedField.RESULT
+                ? Errno.text(value)
+                : ReproducerCheck.name(field, value, "");
         return Output.lowerCaseName(field) + " " + name;
     }
 

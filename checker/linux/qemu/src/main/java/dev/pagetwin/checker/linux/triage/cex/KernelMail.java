@@ -43,8 +43,10 @@ public final class KernelMail {
             return KernelCex.parse(name, plain);
         }
         for (String text : decode(name, bytes)) {
-            List<String> mailLines =
-                    text.replace(NO_BREAK_SPACE, ' ').replace(BYTE_ORDER_MARK, "").lines().toList();
+            List<String> mailLines = text.replace(NO_BREAK_SPACE, ' ')
+                    .replace(BYTE_ORDER_MARK, "")
+                    .lines()
+                    .toList();
             for (int i = 0; i < mailLines.size(); i++) {
                 Matcher first = Counterexamples.SYSCALLS_HEADER.matcher(mailLines.get(i));
                 if (first.matches()) {

@@ -47,7 +47,8 @@ record ReproducerCheck(int call, ObservedField field, Span pages, Span granules,
         Call call = program.calls().get(index - 1);
         Span page = Span.of(value.page());
         Span granule = Span.of(value.granule());
-        boolean knowsAllAllowedValues = (field == ObservedField.DATA || field == ObservedField.TAG) && !program.uses(Arg.RACE);
+        boolean knowsAllAllowedValues =
+                (field == ObservedField.DATA || field == ObservedField.TAG) && !program.uses(Arg.RACE);
         if (knowsAllAllowedValues) {
             return new ReproducerCheck(index, field, page, granule, Rule.ONE_OF, value.allowed());
         }

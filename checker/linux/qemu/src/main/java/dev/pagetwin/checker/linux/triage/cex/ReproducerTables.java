@@ -20,13 +20,13 @@ import java.util.stream.Collectors;
  * @param blindSpot why the failure may be there although no check fails, or empty; see {@link BlindSpots}
  * @param expectsProcessDeath whether the failure is the death of a process
  * @param mustComplete whether the failure is that the program does not complete
-     * @param settings the values that the user has given for kernel files, such as sysfs files, with {@code --set}
-     */
+ * @param settings the values that the user has given for kernel files, such as sysfs files, with {@code --set}
+ */
 record ReproducerTables(
-            String name,
-            int pageSize,
-            Program program,
-            List<ReproducerCheck> checks,
+        String name,
+        int pageSize,
+        Program program,
+        List<ReproducerCheck> checks,
         List<String> leakCounters,
         String blindSpot,
         boolean expectsProcessDeath,
@@ -108,7 +108,8 @@ record ReproducerTables(
             text.append("\t[" + i + "] = { .type = CALL_" + call.type());
             call.type().args().stream()
                     .filter(call::has)
-                    .forEach(arg -> text.append(", ." + Output.lowerCaseName(arg) + " = " + cConstant(arg, call.get(arg))));
+                    .forEach(arg ->
+                            text.append(", ." + Output.lowerCaseName(arg) + " = " + cConstant(arg, call.get(arg))));
             text.append(" },\n");
         }
         return text.toString();

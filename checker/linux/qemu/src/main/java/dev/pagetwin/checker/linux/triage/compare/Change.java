@@ -97,7 +97,8 @@ public record Change(
             return null;
         }
         try (Runner runner = new Runner(kernel)) {
-            MeteredKernel.Observed seen = new MeteredKernel(runner, unused -> {}).observe(/* earlier= */ null, path, whole);
+            MeteredKernel.Observed seen =
+                    new MeteredKernel(runner, unused -> {}).observe(/* earlier= */ null, path, whole);
             return seen.outcome().failure() == null
                     ? seen.behaviour().value(counterexample.failure().subject())
                     : null;

@@ -151,7 +151,8 @@ final class ChangeGrouping {
     }
 
     private boolean differsIn(Transition transition, String observable) {
-        return Change.findDifference(remainingDifferences(transition), observable).isPresent();
+        return Change.findDifference(remainingDifferences(transition), observable)
+                .isPresent();
     }
 
     /** Whether a transition differs in a result, in data or in the state of a page. */

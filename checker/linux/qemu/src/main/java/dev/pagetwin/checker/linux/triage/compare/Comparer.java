@@ -51,12 +51,14 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
             State from = simplest.from();
             StartState start = corpus.validStartStates().nearestWith(from.start(), List.of(value));
             if (start == null
-                    || start.nonDefaultValues().size() >= from.start().nonDefaultValues().size()) {
+                    || start.nonDefaultValues().size()
+                            >= from.start().nonDefaultValues().size()) {
                 continue;
             }
             for (JobResult.TestedTransition tested :
                     compare(new State(start, from.moves()), simplest.move()).transitions()) {
-                if (Change.findDifference(tested.transition().differences(), observable).isPresent()) {
+                if (Change.findDifference(tested.transition().differences(), observable)
+                        .isPresent()) {
                     simplest = tested.transition();
                 }
             }
@@ -66,7 +68,8 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
 
     /** The differences of a transition that are no noise. */
     List<Difference> confirmedDifferences(Transition transition) {
-        Reruns reruns = new Reruns(this, transition, transition.addressSpaceAfter(features()).comparisonProgram());
+        Reruns reruns = new Reruns(
+                this, transition, transition.addressSpaceAfter(features()).comparisonProgram());
         return transition.differences().stream().filter(reruns::confirms).toList();
     }
 }

@@ -56,7 +56,9 @@ final class Reruns {
         boolean racesWithKhugepaged = program.setup().get(Arg.ORDER) == pmdOrder
                 && program.calls().stream().noneMatch(call -> call.type() == CallType.KHUGEPAGED);
         String calls = "setup pages=%1$d; mmap len=%1$d; store data=1; munmap len=%1$d";
-        return racesWithKhugepaged ? Program.parse(calls.formatted(1 << pmdOrder)).calls() : List.of();
+        return racesWithKhugepaged
+                ? Program.parse(calls.formatted(1 << pmdOrder)).calls()
+                : List.of();
     }
 
     /** Whether the patch causes a difference: it must repeat with every disturbance, and never show on the base. */
@@ -92,7 +94,8 @@ final class Reruns {
         if (seen.outcome().failure() != null) {
             return false;
         }
-        Difference again = seen.behaviour().differenceFrom(runOnBase(disturbance).behaviour(), difference.observable());
+        Difference again =
+                seen.behaviour().differenceFrom(runOnBase(disturbance).behaviour(), difference.observable());
         return again != null && differsAlike(difference, again);
     }
 
@@ -126,18 +129,17 @@ final class Reruns {
     }
 
     private MeteredKernel.Observed runOnPatchedAndReportFailure(Disturbance disturbance) {
-            MeteredKernel.Observed seen = run(comparer.patched(), disturbance);
-            Outcome outcome = seen.outcome();
-            if (outcome.failure() != null) {
-                comparer.failures()
-                        .add(new JobResult.Failed(
-                                List.of(disturbance.earlier(program.setup())),
-                                outcome.program(),
-                                outcome.failures(),
-                                null));
-            }
-            return seen;
-
+        MeteredKernel.Observed seen = run(comparer.patched(), disturbance);
+        Outcome outcome = seen.outcome();
+        if (outcome.failure() != null) {
+            comparer.failures()
+                    .add(new JobResult.Failed(
+                            List.of(disturbance.earlier(program.setup())),
+                            outcome.program(),
+                            outcome.failures(),
+                            null));
+        }
+        return seen;
     }
 
     private MeteredKernel.Observed run(Runner runner, Disturbance disturbance) {
@@ -145,6 +147,7 @@ final class Reruns {
                 .followedBy(disturbance.delay(program).calls());
         // The program up to, but without, the transition's call.
         Program beforeCall = ProgramSlice.through(delayed, callNumber() - 1);
-        return new MeteredKernel(runner, unused -> {}).observe(disturbance.earlier(program.setup()), beforeCall, delayed);
+        return new MeteredKernel(runner, unused -> {})
+                .observe(disturbance.earlier(program.setup()), beforeCall, delayed);
     }
 }

@@ -50,16 +50,16 @@ final class CallStatements {
     private void addInstructionInLoops(Call call, String instruction) {
         boolean coversSeveralPages = call.has(Arg.LEN);
         boolean coversSeveralGranules = call.has(Arg.GRANULES);
-            String nesting = "";
+        String nesting = "";
         if (coversSeveralPages) {
-                body.add("for (int i = 0; i < " + call.len() + "; i++)");
-                nesting += "\t";
-            }
+            body.add("for (int i = 0; i < " + call.len() + "; i++)");
+            nesting += "\t";
+        }
         if (coversSeveralGranules) {
-                int first = call.get(Arg.GRANULE);
-                body.add(nesting + "for (int g = " + first + "; g < " + (first + call.get(Arg.GRANULES)) + "; g++)");
-                nesting += "\t";
-            }
+            int first = call.get(Arg.GRANULE);
+            body.add(nesting + "for (int g = " + first + "; g < " + (first + call.get(Arg.GRANULES)) + "; g++)");
+            nesting += "\t";
+        }
         body.add(nesting + instruction + ";");
     }
 

@@ -61,19 +61,19 @@ final class SettingStatements {
     }
 
     private void addSettingsOfOrder(int order, boolean isPmdOrder, boolean isEnabled) {
-            // The PMD size has its files in the main directory, and each smaller size in a subdirectory.
-            int kilobytes = (cex.pageSize() / 1024) << order;
+        // The PMD size has its files in the main directory, and each smaller size in a subdirectory.
+        int kilobytes = (cex.pageSize() / 1024) << order;
         String directory = THP_DIRECTORY + (isPmdOrder ? "" : "hugepages-" + kilobytes + "kB/");
-            // Anonymous memory has no folios of order 1.
-            if (order > 1) {
-                String off = isPmdOrder ? "madvise" : "never";
-                addUnlessSetByUser(directory + "enabled", isEnabled ? "always" : off);
-            }
+        // Anonymous memory has no folios of order 1.
+        if (order > 1) {
+            String off = isPmdOrder ? "madvise" : "never";
+            addUnlessSetByUser(directory + "enabled", isEnabled ? "always" : off);
+        }
         boolean mayMapShmem = program.uses(Arg.MAP);
         if (mayMapShmem) {
-                String off = isPmdOrder ? "advise" : "never";
-                addUnlessSetByUser(directory + "shmem_enabled", isEnabled ? "always" : off);
-            }
+            String off = isPmdOrder ? "advise" : "never";
+            addUnlessSetByUser(directory + "shmem_enabled", isEnabled ? "always" : off);
+        }
     }
 
     /** Adds a write to a sysfs file, unless the user has set that file with {@code --set}. */

@@ -217,7 +217,9 @@ final class PageWords {
             words.remove(PageField.DATA);
             return;
         }
-        words.put(PageField.TAGS, modelPage.has(Flag.TAGGED_PTE) ? "tags=" + ContentText.of(content, Content.Field.TAG) : "");
+        words.put(
+                PageField.TAGS,
+                modelPage.has(Flag.TAGGED_PTE) ? "tags=" + ContentText.of(content, Content.Field.TAG) : "");
         words.put(PageField.DATA, "data=" + ContentText.of(content, Content.Field.DATA));
     }
 

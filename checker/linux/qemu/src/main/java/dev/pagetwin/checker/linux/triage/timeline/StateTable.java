@@ -24,7 +24,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param notes sentences on what was not read, and why
  */
 public record StateTable(
-        SortedMap<Integer, List<PageRow>> steps, boolean hasBase, boolean isPartial, String whereReadingStopped, List<String> notes) {
+        SortedMap<Integer, List<PageRow>> steps,
+        boolean hasBase,
+        boolean isPartial,
+        String whereReadingStopped,
+        List<String> notes) {
     /**
      * One row: the pages of one process that differ only in their frame numbers and swap slots. The row shows the first
      * of these pages, as each kernel has it.

@@ -43,7 +43,8 @@ final class StateTableReader {
         // a base the tested kernel may be.
         Timeline released = base == null ? testedTimeline : baseTimeline;
         if (released.mayShowSecurityBug()) {
-            return StateTable.unread("The pages are not shown, since they may reveal a security bug of a released kernel.");
+            return StateTable.unread(
+                    "The pages are not shown, since they may reveal a security bug of a released kernel.");
         }
         SortedMap<Integer, List<PageRow>> steps = rowsByStep(plan, baseTimeline, testedTimeline);
         List<String> notes = new ArrayList<>(plan.notes());

@@ -27,7 +27,8 @@ class CallTableTest {
                 .map(CallRow::type)
                 .filter(type -> type != CallType.SETUP
                         && !calls.contains("[CALL_" + type + "] = MADV_")
-                        && !(type.isMemoryAccess() ? accesses + makeCall : makeCall).contains("case CALL_" + type + ":"))
+                        && !(type.isMemoryAccess() ? accesses + makeCall : makeCall)
+                                .contains("case CALL_" + type + ":"))
                 .toList();
     }
 
@@ -53,7 +54,8 @@ class CallTableTest {
     /** The executor compares with FIRST_INVISIBLE_CALL. */
     @Test
     void invisibleCallsComeLast() {
-        assertThat(Stream.of(CallType.values()).map(CallType::isInvisibleToProcess)).isSorted();
+        assertThat(Stream.of(CallType.values()).map(CallType::isInvisibleToProcess))
+                .isSorted();
     }
 
     @Test
@@ -73,14 +75,17 @@ class CallTableTest {
     void aCallNeedsTheFeaturesOfItsRow() {
         Feature guards = Feature.named("guard regions");
         Capabilities kernel = FakeSearch.without(FakeSearch.FEATURES, guards, "too old");
-        assertThat(kernel.missingFeatureFor(Program.parse("setup; madvise.guard-remove"))).isSameAs(guards);
-        assertThat(kernel.missingFeatureFor(Program.parse("setup; madvise.free"))).isNull();
+        assertThat(kernel.missingFeatureFor(Program.parse("setup; madvise.guard-remove")))
+                .isSameAs(guards);
+        assertThat(kernel.missingFeatureFor(Program.parse("setup; madvise.free")))
+                .isNull();
     }
 
     @Test
     void theFirstMatchingCaseGivesTheWeight() {
         CallRow.Weight weight = CallRow.Weight.parse("unchecked+files:6 files:2");
-        assertThat(weight.forConditions(Set.of(Condition.UNCHECKED, Condition.FILES))).isEqualTo(6);
+        assertThat(weight.forConditions(Set.of(Condition.UNCHECKED, Condition.FILES)))
+                .isEqualTo(6);
         assertThat(weight.forConditions(Set.of(Condition.FILES))).isEqualTo(2);
         assertThat(weight.forConditions(Set.of(Condition.UNCHECKED))).isZero();
     }

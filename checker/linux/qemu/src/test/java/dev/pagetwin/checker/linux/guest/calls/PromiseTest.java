@@ -58,7 +58,8 @@ public class PromiseTest {
                     .isEqualTo("Rule");
         }
         assertThat(Files.readAllLines(Path.of("../bench/cases.toml"))).contains("[" + promise.bug() + "]");
-        promise.programs().forEach(program -> assertThat(program.withoutUndefinedCalls()).isEqualTo(program));
+        promise.programs()
+                .forEach(program -> assertThat(program.withoutUndefinedCalls()).isEqualTo(program));
     }
 
     @Test

@@ -231,7 +231,8 @@ class ToolsTest {
         assertThat(build(GuestProgram.executor(first), cross).file())
                 .hasSameBinaryContentAs(
                         build(GuestProgram.executor(second), cross).file());
-        assertThat(build(GuestProgram.plugin(first), Subprocess.findOnPath("cc")).file())
+        assertThat(build(GuestProgram.plugin(first), Subprocess.findOnPath("cc"))
+                        .file())
                 .hasSameBinaryContentAs(build(GuestProgram.plugin(second), Subprocess.findOnPath("cc"))
                         .file());
     }

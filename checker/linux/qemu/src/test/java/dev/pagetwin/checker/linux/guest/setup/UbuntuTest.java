@@ -79,8 +79,9 @@ class UbuntuTest {
     }
 
     private void shell(String script) {
-        Subprocess.Result result =
-                new Subprocess("sh", "-ec", FUNCTIONS + script).inDirectory(temp).run(temp, Duration.ofMinutes(1));
+        Subprocess.Result result = new Subprocess("sh", "-ec", FUNCTIONS + script)
+                .inDirectory(temp)
+                .run(temp, Duration.ofMinutes(1));
         assertThat(result.code()).as(result.err()).isZero();
     }
 

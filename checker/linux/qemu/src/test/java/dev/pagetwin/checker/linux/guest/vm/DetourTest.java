@@ -20,8 +20,9 @@ class DetourTest {
 
     @Test
     void theExecutorReportsEachDetour() {
-        String source =
-                Directories.filesBelow(EXECUTOR).stream().map(Directories::readLatin1).collect(Collectors.joining());
+        String source = Directories.filesBelow(EXECUTOR).stream()
+                .map(Directories::readLatin1)
+                .collect(Collectors.joining());
         assertThat(Detour.values())
                 .filteredOn(detour -> !source.contains("DETOUR_" + detour))
                 .isEmpty();

@@ -117,7 +117,8 @@ public record FakeBug(
             throw new IllegalArgumentException("found " + text + ", expected EFFECT on CALLS");
         }
         Effect effect = Stream.of(Effect.values())
-                .filter(candidate -> Output.lowerCaseName(candidate).replace('_', '-').equals(parts.group(1)))
+                .filter(candidate ->
+                        Output.lowerCaseName(candidate).replace('_', '-').equals(parts.group(1)))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("found " + parts.group(1) + ", expected an effect"));
         int amount = parts.group(2) == null ? 1 : Integer.parseInt(parts.group(2));

@@ -33,7 +33,8 @@ class FakeVmTest {
             shift 1; panic made_up on madvise.pageout race=1 | ''
             """)
     void showsASeededBugOnlyOnItsTrigger(String kernel, String title) {
-        Failure failure = new Runner(FakeKernel.parse(kernel)).runWithLeakCheck(PROGRAM).failure();
+        Failure failure =
+                new Runner(FakeKernel.parse(kernel)).runWithLeakCheck(PROGRAM).failure();
         assertThat(failure == null ? "" : failure.title()).isEqualTo(title);
     }
 

@@ -86,7 +86,9 @@ final class CallPairs {
 
     /** The state after a call, which may have to fail. Null if it is not defined, or leaves no process. */
     private static Memory after(Memory memory, Call call) {
-        Memory after = memory.isAlive(call.mm()) ? new Step(Errors.withDocumentedError(memory, call)).predictVmas(memory) : null;
+        Memory after = memory.isAlive(call.mm())
+                ? new Step(Errors.withDocumentedError(memory, call)).predictVmas(memory)
+                : null;
         return after != null && (after.isAlive(0) || after.isAlive(1)) ? after : null;
     }
 }

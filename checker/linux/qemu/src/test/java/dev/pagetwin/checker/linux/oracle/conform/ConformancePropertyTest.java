@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.check.DesignColumn;
 import dev.pagetwin.checker.litmus.check.DesignVerdict;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
@@ -176,7 +176,10 @@ class ConformancePropertyTest {
     }
 
     private static boolean isTooLarge(DesignColumn model) {
-        return new DesignVerdict(model).ofTest(List.of()).message().matches(".*(room for|a free folio|too many|runs of more than).*");
+        return new DesignVerdict(model)
+                .ofTest(List.of())
+                .message()
+                .matches(".*(room for|a free folio|too many|runs of more than).*");
     }
 
     private static boolean meetsBugOfLinux(DesignColumn model) {

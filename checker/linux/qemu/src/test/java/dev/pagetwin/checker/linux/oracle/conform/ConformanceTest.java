@@ -103,7 +103,8 @@ class ConformanceTest {
         assertThat(report.stateLines())
                 .contains(
                         "Linux  swap-entry no-folio exclusive swap-count=1", "model  " + SWAPPED, "both   " + WRITABLE);
-        assertThat(verdictOf(new ConformanceReport(search.results(), listed(null)))).isEqualTo(Verdict.PASS);
+        assertThat(verdictOf(new ConformanceReport(search.results(), listed(null))))
+                .isEqualTo(Verdict.PASS);
     }
 
     @Test
@@ -170,7 +171,8 @@ class ConformanceTest {
 
     @Test
     void aLimitThatIsNotSeenFails() {
-        ConformanceReport report = new ConformanceReport(afterStore("madvise.pageout", SWAPPED).results(), listed(null));
+        ConformanceReport report =
+                new ConformanceReport(afterStore("madvise.pageout", SWAPPED).results(), listed(null));
         assertThat(verdictOf(report)).isEqualTo(Verdict.FAIL);
         assertThat(report.lines(Colours.PLAIN)).contains("  " + NO_SAVED_TAGS + " (stale: not seen)");
     }

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
-import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.AnyCalls;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;

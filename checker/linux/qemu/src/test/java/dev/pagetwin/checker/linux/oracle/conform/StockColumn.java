@@ -12,9 +12,9 @@ import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Kernels;
 import dev.pagetwin.checker.linux.search.Patch;
 import dev.pagetwin.checker.linux.search.litmus.Sweep;
-import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.OutcomeTable;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import java.util.ArrayList;
 import java.util.List;
 

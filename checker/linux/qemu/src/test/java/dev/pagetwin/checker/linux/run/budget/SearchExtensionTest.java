@@ -27,6 +27,7 @@ class SearchExtensionTest {
                 .check(steps, Strategy.RACES);
         SearchExtension extension = new SearchExtension();
         search.results.forEach(extension::add);
-        assertThat(extension.reasonToExtend(search.corpus, unconfirmed, linesLeft)).isEqualTo(reason);
+        assertThat(extension.reasonToExtend(search.corpus, unconfirmed, linesLeft))
+                .isEqualTo(reason);
     }
 }

@@ -46,9 +46,11 @@ class AttributionAnswerTest {
         attribution.register(
                 added.name(),
                 added.message(),
-                new Attribution.CulpritQuery(null, null, bisection, (test, culprit) -> test.withDetail(culprit.text())));
+                new Attribution.CulpritQuery(
+                        null, null, bisection, (test, culprit) -> test.withDetail(culprit.text())));
 
-        KernelReport report = attribution.bisectAndExplain(new KernelSummary().report(List.of(old, added), context(), ""));
+        KernelReport report =
+                attribution.bisectAndExplain(new KernelSummary().report(List.of(old, added), context(), ""));
 
         assertThat(report.tests()).extracting(TestResult::detail).containsExactly("", "1/1 mm: leak");
     }

@@ -66,7 +66,8 @@ class EnginesTest {
     private static final List<Object> EXPECTED = search(threads(1), STEPS).result();
     private static final List<Job> JOBS = Stream.of("default", "default; fork", "default; mlock")
             .<Job>map(state -> new TransitionJob(
-                    List.of(new TransitionPlan(State.parse(state), List.of(Move.NO_CALL), TransitionChecks.READ_BACK)), 1))
+                    List.of(new TransitionPlan(State.parse(state), List.of(Move.NO_CALL), TransitionChecks.READ_BACK)),
+                    1))
             .toList();
 
     @TempDir

@@ -142,9 +142,12 @@ class SweepTest {
         assertThat(split.describeRuns()).contains(note);
         assertThat(split.results().statistics().group(CounterGroup.DETOUR)).containsOnlyKeys(note);
         assertThat(whole.describeRuns()).noneMatch(line -> line.startsWith("mremap"));
-        assertThat(split.results().indirectResultsThatDifferFrom(whole.results())).containsExactly("only on the base, " + note);
-        assertThat(whole.results().indirectResultsThatDifferFrom(split.results())).containsExactly("not on the base, " + note);
-        assertThat(split.results().indirectResultsThatDifferFrom(split.results())).isEmpty();
+        assertThat(split.results().indirectResultsThatDifferFrom(whole.results()))
+                .containsExactly("only on the base, " + note);
+        assertThat(whole.results().indirectResultsThatDifferFrom(split.results()))
+                .containsExactly("not on the base, " + note);
+        assertThat(split.results().indirectResultsThatDifferFrom(split.results()))
+                .isEmpty();
     }
 
     @ParameterizedTest

@@ -42,7 +42,8 @@ class ReplayLineTest {
 
     @Test
     void aPortableCommandHasNoAbsolutePathOfTheHost() {
-        assertThat(ReplayLine.withoutHostPaths("pagetwin linux replay --tree '/my tree' --patch a.patch --set /sys/a=1 a.cex"))
+        assertThat(ReplayLine.withoutHostPaths(
+                        "pagetwin linux replay --tree '/my tree' --patch a.patch --set /sys/a=1 a.cex"))
                 .isEqualTo("pagetwin linux replay --tree TREE --patch a.patch --set /sys/a=1 a.cex");
     }
 }

@@ -151,8 +151,7 @@ class DifferenceChainsTest {
     void aHarmlessChangeSaysHowFarItWasFollowed() {
         FakeSearch search = differing(MARKS_DIRTY, "");
         Change change = search.comparison().changes().get(0);
-        assertThat(ChangeText.details(change, search.corpus.transitions()))
-                .endsWith("  not followed by further calls");
+        assertThat(ChangeText.details(change, search.corpus.transitions())).endsWith("  not followed by further calls");
 
         follow(search, 3_000);
         assertThat(search.bugs()).isEmpty();

@@ -24,7 +24,8 @@ class PagingChecksTest {
     private static final String FORGETS_MLOCK = "page-flag 3 on mlock";
 
     private static FakeSearch search(String patched, String base) {
-        FakeSearch search = FakeSearch.of(patched, base, CallType.LOAD).make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; load");
+        FakeSearch search = FakeSearch.of(patched, base, CallType.LOAD)
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; load");
         return search.run(Strategy.DIRECTED, new PagingChecks(search.corpus));
     }
 

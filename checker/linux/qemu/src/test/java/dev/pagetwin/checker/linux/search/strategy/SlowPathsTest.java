@@ -19,7 +19,8 @@ class SlowPathsTest {
 
     /** Searches a patch to one file and one call, after other strategies have taken so many steps. */
     private static FakeSearch search(String bug, String file, CallType changed, long spent) {
-        FakeSearch search = FakeSearch.of(bug, "", changed).make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "folio=hugetlb-contpte; mprotect");
+        FakeSearch search = FakeSearch.of(bug, "", changed)
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "folio=hugetlb-contpte; mprotect");
         search.corpus.total().statistics().add(Counter.STEPS, spent);
         return search.run(Strategy.SLOW_PATHS, new SlowPaths(search.corpus, List.of(file), /* asked= */ false));
     }

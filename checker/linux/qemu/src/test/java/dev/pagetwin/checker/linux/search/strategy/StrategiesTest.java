@@ -67,7 +67,9 @@ class StrategiesTest {
         FakeSearch search =
                 search(bug).replaying(FakeSearch.input("one", "setup; mmap; store data=77; madvise.cold; read"));
         if (strategy == Strategy.RACES || strategy == Strategy.FAULT_INJECTION) {
-            assertThat(search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED).bugs()).isEmpty();
+            assertThat(search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED)
+                            .bugs())
+                    .isEmpty();
         }
         assertThat(search.check(FakeSearch.AMPLE, strategy).blamed().program().toString())
                 .contains(needed);
@@ -191,13 +193,15 @@ class StrategiesTest {
     @Test
     void aFileIsReadBackAfterItsLastMappingHasGone() {
         FakeSearch search = search("warning made_up on munmap, mmap, read, madvise.pageout, read");
-        assertThat(search.make(TransitionChecks.READ_BACK, "backing=shared; munmap").bugs())
+        assertThat(search.make(TransitionChecks.READ_BACK, "backing=shared; munmap")
+                        .bugs())
                 .anyMatch(Bug::isNew);
     }
 
     @Test
     void aCallThatReachesThePatchIsMadeOnEachPartOfAPlainFolio() {
-        FakeSearch search = search("").make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "folio=mthp,sharing=forked,swap=brd; madvise.cold");
+        FakeSearch search = search("")
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "folio=mthp,sharing=forked,swap=brd; madvise.cold");
         Source sweep = new OrdinaryFolios(new TransitionPlanner(search.corpus, new Dice(1)));
         TransitionJob batch = (TransitionJob) sweep.next();
         assertThat(batch.plans())
@@ -219,8 +223,8 @@ class StrategiesTest {
 
     @Test
     void aCallAlwaysRacesWithOneThatNeedsNoMmapLock() {
-        Source races =
-                new ManySchedules(new RacePlanner(search("").make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED).corpus, new Dice(1)));
+        Source races = new ManySchedules(
+                new RacePlanner(search("").make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED).corpus, new Dice(1)));
         assertThat(Stream.generate(races::next).limit(10))
                 .allSatisfy(job -> assertThat(((ManySchedules.Sample) job).partners())
                         .extracting(Move::type)
@@ -229,8 +233,13 @@ class StrategiesTest {
 
     @Test
     void aSearchKnowsWhetherItStillFindsNewPaths() {
-        FakeSearch search = search("branch on fork, madvise.cold").make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED);
-        search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "tags=none; madvise.cold", "swap=brd; madvise.cold", "folio=mthp; madvise.cold");
+        FakeSearch search =
+                search("branch on fork, madvise.cold").make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED);
+        search.make(
+                TransitionChecks.READ_BACK_IF_PATCH_RAN,
+                "tags=none; madvise.cold",
+                "swap=brd; madvise.cold",
+                "folio=mthp; madvise.cold");
         assertThat(search.corpus.hasRecentlyFoundNewPath()).isFalse();
         search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; fork; madvise.cold");
         assertThat(search.corpus.hasRecentlyFoundNewPath()).isTrue();
@@ -238,7 +247,9 @@ class StrategiesTest {
 
     @Test
     void halfOfTheRaceBudgetGoesToManyStates() {
-        FakeSearch search = search("").make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED).check(3_000, Strategy.RACES);
+        FakeSearch search = search("")
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED)
+                .check(3_000, Strategy.RACES);
         State known = State.parse(CHANGED).beforeLastMove();
         long stepsElsewhere = search.results.stream()
                 .filter(result -> result.schedules().stream()

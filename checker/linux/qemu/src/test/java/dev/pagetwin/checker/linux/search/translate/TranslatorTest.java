@@ -58,7 +58,8 @@ class TranslatorTest {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     try {
                         Program program = Translator.translate(Counterexamples.load(file), kernel(pageSize));
-                        assertThat(Program.parse(program.toString()).withoutUndefinedCalls()).isEqualTo(program);
+                        assertThat(Program.parse(program.toString()).withoutUndefinedCalls())
+                                .isEqualTo(program);
                         translated++;
                     } catch (Untranslatable e) {
                         assertThat(e.getMessage())
@@ -171,6 +172,7 @@ class TranslatorTest {
     void aCounterexampleIsAboutTheFunctionOfItsLastStep() throws Exception {
         KernelInput input = new KernelInput.Steps("swapoff", load("mte/swap/unuse-forgets-restore"));
         assertThat(input.lastStepModelsOneOf(Set.of("unuse_pte"))).isTrue();
-        assertThat(input.lastStepModelsOneOf(Set.of("mmap_region", "swap_writepage"))).isFalse();
+        assertThat(input.lastStepModelsOneOf(Set.of("mmap_region", "swap_writepage")))
+                .isFalse();
     }
 }

@@ -210,8 +210,10 @@ class PatchCoverageTest {
     void aHunkWithoutInstructionsDirectsTheSearchAtItsFunction() {
         PatchCoverage coverage = coverage("a.c", "51", "0");
         assertThat(coverage.changedInstructions().cardinality()).isPositive();
-        assertThat(coverage.measure(coverage.changedInstructions()).hasNoRunnableLine()).isTrue();
-        assertThat(coverage("off.c", "41", "0").changedInstructions().cardinality()).isZero();
+        assertThat(coverage.measure(coverage.changedInstructions()).hasNoRunnableLine())
+                .isTrue();
+        assertThat(coverage("off.c", "41", "0").changedInstructions().cardinality())
+                .isZero();
     }
 
     @Test
@@ -231,6 +233,7 @@ class PatchCoverageTest {
         assertThat(report.lcov()).isEqualTo("SF:b.S\nDA:3,1\nDA:6,0\nend_of_record\n");
         assertThat(Json.of(report.json()).getAsJsonObject().get("linesRan").getAsInt())
                 .isEqualTo(1);
-        assertThat(coverage.measure(coverage.changedInstructions()).functionsThatRan()).isEqualTo("b.S:3,6");
+        assertThat(coverage.measure(coverage.changedInstructions()).functionsThatRan())
+                .isEqualTo("b.S:3,6");
     }
 }

@@ -81,6 +81,7 @@ class BuildCacheTest {
     @Test
     void theLimitIsInGigabytes() {
         assertEquals(2_500_000_000L, BuildCache.parseLimit("2.5"));
-        assertThat(assertThrows(BadInput.class, () -> BuildCache.parseLimit("5G"))).hasMessageContaining("found '5G'");
+        assertThat(assertThrows(BadInput.class, () -> BuildCache.parseLimit("5G")))
+                .hasMessageContaining("found '5G'");
     }
 }

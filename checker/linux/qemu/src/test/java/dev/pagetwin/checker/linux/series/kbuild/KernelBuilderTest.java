@@ -148,7 +148,8 @@ class KernelBuilderTest {
     }
 
     private Path workspace() {
-        return Directories.subdirectories(directory.resolve("builds/workspaces")).get(0);
+        return Directories.subdirectories(directory.resolve("builds/workspaces"))
+                .get(0);
     }
 
     private String sum(Build build) {
@@ -371,8 +372,8 @@ class KernelBuilderTest {
         assertEquals("7", sum(build(patch("mm/a.c", adds("3")))));
         assertEquals("6", sum(other.join()));
         BuildCache cache = new BuildCache(directory);
-        assertTrue(
-                cache.tryRunLocked(cache.list().get(0).directory(), locked -> assertThrows(BadInput.class, cache::clean)));
+        assertTrue(cache.tryRunLocked(
+                cache.list().get(0).directory(), locked -> assertThrows(BadInput.class, cache::clean)));
         assertEquals(4, cache.list().size(), "the workspace, the base and both series");
         assertTrue(cache.clean() > 0);
         assertEquals(List.of(), cache.list());

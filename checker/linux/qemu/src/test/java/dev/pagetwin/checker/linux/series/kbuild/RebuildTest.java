@@ -311,7 +311,8 @@ class RebuildTest {
                 .containsExactly(
                         "BROKEN 0", "COMPILES 1", "BROKEN 0", "COMPILES 1", "BROKEN 0", "COMPILES 1", "BROKEN 0");
         assertThat(tested.get(2).output()).anyMatch(line -> line.contains("'VALUE' undeclared"));
-        assertThat(Directories.subdirectories(directory.resolve("builds/kernels"))).hasSize(2);
+        assertThat(Directories.subdirectories(directory.resolve("builds/kernels")))
+                .hasSize(2);
         Directories.delete(workspace());
         assertEquals(tested, middle(series));
         assertThat(workspace()).doesNotExist();

@@ -29,7 +29,8 @@ class SnapshotReadTest {
         FileTime modified = Files.getLastModifiedTime(file);
         // Only then is the file old enough for its stamp to count.
         Thread.sleep(3100);
-        Snapshot snapshot = new Snapshot(tree, index, new BuildProgress(Progress.NONE, Stop.NEVER)).withOverlay(Overlay.NONE);
+        Snapshot snapshot =
+                new Snapshot(tree, index, new BuildProgress(Progress.NONE, Stop.NEVER)).withOverlay(Overlay.NONE);
         assertThat(snapshot.digestByPath()).containsKey("Makefile");
         assertThat(snapshot.hasListedStamp("Makefile")).isTrue();
         assertThat(snapshot.read("Makefile").text()).isEqualTo("old");

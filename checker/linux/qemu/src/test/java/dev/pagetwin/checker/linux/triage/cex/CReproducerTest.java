@@ -33,7 +33,8 @@ class CReproducerTest {
                 .contains("[2] = { .type = CALL_STG, .tag = 3 }", "{ 4, SEEN_TAG, 0, 0, 0, 0, NONE_OF, VALUES(0) }")
                 .doesNotContain("#include");
         Program sequential = KernelCexTest.RACE.with(2, call -> call.with(Arg.RACE, 0));
-        assertThat(ReproducerCheck.ofRecordedFailure(sequential, 4, KernelCexTest.LOST).toC())
+        assertThat(ReproducerCheck.ofRecordedFailure(sequential, 4, KernelCexTest.LOST)
+                        .toC())
                 .contains(" ONE_OF, VALUES(3)");
     }
 

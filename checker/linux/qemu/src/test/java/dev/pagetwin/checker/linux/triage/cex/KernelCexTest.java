@@ -69,13 +69,16 @@ class KernelCexTest {
 
     @Test
     void committedFilesAreCanonicalAndHarmless() throws IOException {
-        List<Path> files = Directories.filesBelow(LinuxCounterexamples.directory().resolve("syscalls"));
+        List<Path> files =
+                Directories.filesBelow(LinuxCounterexamples.directory().resolve("syscalls"));
         assertThat(files).isNotEmpty();
         for (Path file : files) {
             String text = Files.readString(file);
             KernelCex cex = KernelCex.parse(file.toString(), text);
             assertThat(cex.print()).isEqualTo(text);
-            assertThat(cex.finding().failure().mayBeSecurityBug()).as("%s", file).isFalse();
+            assertThat(cex.finding().failure().mayBeSecurityBug())
+                    .as("%s", file)
+                    .isFalse();
         }
     }
 

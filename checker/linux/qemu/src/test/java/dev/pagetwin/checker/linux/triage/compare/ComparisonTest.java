@@ -24,8 +24,9 @@ class ComparisonTest {
     /** Each path goes on from the default state, and the patch has changed its last call. */
     private static FakeSearch search(String patched, String base, String... paths) {
         String[] states = Stream.of(paths).map(path -> "default; " + path).toArray(String[]::new);
-        CallType[] changed =
-                Stream.of(states).map(state -> State.parse(state).lastMove().type()).toArray(CallType[]::new);
+        CallType[] changed = Stream.of(states)
+                .map(state -> State.parse(state).lastMove().type())
+                .toArray(CallType[]::new);
         return FakeSearch.of(patched, base, changed).make(TransitionChecks.COMPARE, states);
     }
 
@@ -158,8 +159,8 @@ class ComparisonTest {
 
     @Test
     void aCrashOfTheBaseIsPrivateAlsoIfOnlyItsPathWasWanted() {
-        FakeSearch search =
-                FakeSearch.of("", "warning made_up on mlock", CallType.MLOCK).make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; mlock");
+        FakeSearch search = FakeSearch.of("", "warning made_up on mlock", CallType.MLOCK)
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; mlock");
         assertThat(search.corpus.transitions()).extracting(Transition::result).containsExactly(Result.FAILED_PRIVATELY);
     }
 

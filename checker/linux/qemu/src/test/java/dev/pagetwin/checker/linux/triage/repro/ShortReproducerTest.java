@@ -84,7 +84,8 @@ class ShortReproducerTest {
     void aWarningInTheFileOfACounterNeedsARead() throws NoShortReproducer {
         Program program = Program.parse("setup; mmap");
         try (Runner runner = new Runner(FakeKernel.parse("warning-in-read show on mmap"))) {
-            Finding finding = new Finding(program, runner.runWithLeakCheck(program).failure());
+            Finding finding =
+                    new Finding(program, runner.runWithLeakCheck(program).failure());
             KernelCex cex = KernelCex.parse("a.cex", new KernelCex("6.12", 4096, "none", finding).print());
 
             assertThat(of(cex).source())

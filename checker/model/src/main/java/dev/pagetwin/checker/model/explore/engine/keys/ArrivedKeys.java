@@ -182,7 +182,8 @@ public final class ArrivedKeys {
 
     /** Whether probing for the key in this slot wrapped around the end of the table. */
     private boolean isWrapped(int slot) {
-        return arrivalNumbers[slot] != 0 && homeSlot(KeyHash.ofKeyAt(slots, slot * keyWords, keyWords), capacity) > slot;
+        return arrivalNumbers[slot] != 0
+                && homeSlot(KeyHash.ofKeyAt(slots, slot * keyWords, keyWords), capacity) > slot;
     }
 
     /**

@@ -40,8 +40,8 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
             case OFF -> ranges.drawFileOffset(vma, range);
             case PROT -> drawProtection(type, vma);
             // The shape says how many of 4 mmaps ask for PROT_MTE. Other calls ask a third as often.
-            case MTE -> flag(dice.timesOutOf(shape.taggedInFour(), isMmap ?  4 : 12));
-            case POPULATE -> flag(dice.oneIn(isMmap ?  8 : 2));
+            case MTE -> flag(dice.timesOutOf(shape.taggedInFour(), isMmap ? 4 : 12));
+            case POPULATE -> flag(dice.oneIn(isMmap ? 8 : 2));
             case NORESERVE -> flag(dice.oneIn(memory.isUnchecked() ? 3 : 20));
             case GROWSDOWN -> flag(mayGrowDown(call) && dice.oneIn(4));
             case DEVICE -> flag(mayMapDevice(call) && dice.oneIn(4));
@@ -57,7 +57,8 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
             case GRANULES -> drawGranuleCount(call);
             case DATA, TAG -> drawStoredValue(arg);
             // Whether the stored value counts up from page to page, or from granule to granule.
-            case VARY -> shape.storesFewValues() ? arg.parse("no") : drawNamedValue(arg, "by-page", "by-page", "by-granule");
+            case VARY ->
+                shape.storesFewValues() ? arg.parse("no") : drawNamedValue(arg, "by-page", "by-page", "by-granule");
             case IO -> drawIoMode();
             // Whether a userfaultfd call write-protects the pages.
             case WP -> flag(dice.timesOutOf(type == CallType.UFFD_PROTECT ? 3 : 1, 4));

@@ -71,7 +71,8 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
             case NUMA_SCAN -> {
                 // NUMA balancing mostly skips a page on the caller's own node, so the pages are first migrated to the
                 // other node.
-                draft.tryAdd(defaultCallOn(CallType.MIGRATE, draft.accessiblePart(draft.lastRange())).with(Arg.NODE, 1));
+                draft.tryAdd(defaultCallOn(CallType.MIGRATE, draft.accessiblePart(draft.lastRange()))
+                        .with(Arg.NODE, 1));
                 draft.tryAdd(call);
             }
             case FORK -> {
@@ -94,8 +95,8 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
             return;
         }
         addCallToEmpty(range, call, mode);
-        boolean registered =
-                draft.tryAdd(draft.callGenerator().on(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
+        boolean registered = draft.tryAdd(
+                draft.callGenerator().on(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
         draft.tryAdd(call);
         // A range in write-protect mode stays registered. In the other modes, it is usually unregistered again.
         if (registered && !mode.equals("wp") && !dice.oneIn(3)) {

@@ -31,7 +31,8 @@ record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
         boolean locksPages = draft.hasCallOfType(CallType.MLOCK);
         // VMLCK compares the count of locked pages with the specification. For an unchecked program or hugetlb pages,
         // MUNMAP_ALL is used instead, which unmaps everything.
-        CallType accountingCheck = draft.memory().isUnchecked() || draft.memory().usesHugetlb() ? CallType.MUNMAP_ALL : CallType.VMLCK;
+        CallType accountingCheck =
+                draft.memory().isUnchecked() || draft.memory().usesHugetlb() ? CallType.MUNMAP_ALL : CallType.VMLCK;
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
             if (draft.memory().isAlive(mm)) {
                 readTouchedPages(mm);

@@ -55,7 +55,7 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
                         new Program(setup, start.calls()), RandomPrograms.CALLS_PER_PROGRAM, favoured, kernel, dice));
             }
         }
-        
+
         List<Outcome> outcomes = LeakCheck.runAndCheck(worker, programs);
         for (int i = 0; i < outcomes.size() && !worker.shouldStop(); i++) {
             Outcome outcome = outcomes.get(i);

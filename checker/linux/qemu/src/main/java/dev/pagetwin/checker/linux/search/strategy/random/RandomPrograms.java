@@ -68,7 +68,8 @@ public final class RandomPrograms implements Source {
         // A transition is usable if it has no injected failure, and its state has fewer calls than a program.
         this.transitions = CorpusQueue.repeating(
                 corpus,
-                transition -> transition.hasNoInjectedFailure() && transition.from().moveCount() < CALLS_PER_PROGRAM);
+                transition ->
+                        transition.hasNoInjectedFailure() && transition.from().moveCount() < CALLS_PER_PROGRAM);
     }
 
     @Override
@@ -118,7 +119,8 @@ public final class RandomPrograms implements Source {
         for (int kept : List.of(1, FEW_EARLIER_CALLS, earlier.size())) {
             List<Move> lastMoves = earlier.subList(Math.max(0, earlier.size() - kept), earlier.size());
             State state = new State(afterCall.start(), lastMoves);
-            plans.add(new TransitionPlan(state, List.of(afterCall.lastMove()), TransitionChecks.READ_BACK_IF_PATCH_RAN));
+            plans.add(
+                    new TransitionPlan(state, List.of(afterCall.lastMove()), TransitionChecks.READ_BACK_IF_PATCH_RAN));
         }
         return new TransitionJob(List.copyOf(plans), SearchBudget.STEPS_PER_JOB);
     }
@@ -136,8 +138,7 @@ public final class RandomPrograms implements Source {
         for (int i = 0; i < mostNewCodeFirst.size() && promisingCalls.size() < PROGRAMS_PER_JOB; i++) {
             JobResult.RandomCall call = mostNewCodeFirst.get(i);
             Move move = call.after().lastMove();
-            boolean ranPatch =
-                    corpus.kernels().patch().isRunBy(call.code());
+            boolean ranPatch = corpus.kernels().patch().isRunBy(call.code());
             boolean newCode = call.code().addToAndReportGrowth(knownCode);
             boolean newCallInPatch = ranPatch && typesThatRanPatch.add(move.type());
             if (newCode || newCallInPatch) {

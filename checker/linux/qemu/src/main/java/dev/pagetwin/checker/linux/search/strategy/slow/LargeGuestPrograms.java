@@ -4,8 +4,8 @@ import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.StartState;
-import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -52,7 +52,8 @@ record LargeGuestPrograms(Capabilities kernel, ValidStartStates validStartStates
         }
         Call largerSetup = resize.apply(small.program().setup());
         // An AddressSpace models the effect of calls. Model the same calls again, after the new setup call.
-        AddressSpace large = small.rebuiltWith(largerSetup, small.program(furtherCalls).calls());
+        AddressSpace large =
+                small.rebuiltWith(largerSetup, small.program(furtherCalls).calls());
         return large == null ? null : large.program(large.readBack());
     }
 }

@@ -18,7 +18,6 @@ import java.util.List;
 record SlowJob(SlowPath path, List<Program> programs, boolean checksLeaks) implements Job {
     static final Call HIBERNATE = Call.of(CallType.HIBERNATE);
 
-
     @Override
     public void run(Worker worker) {
         for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {

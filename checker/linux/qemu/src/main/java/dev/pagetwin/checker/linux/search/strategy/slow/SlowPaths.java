@@ -48,6 +48,7 @@ public final class SlowPaths implements Source {
     private final LargeGuestPrograms largeGuestPrograms;
     /** How much budget the rest of the search spends before the first slow job. */
     private final long stepsBeforeStart;
+
     private final Set<SlowPath> testedInFull = EnumSet.noneOf(SlowPath.class);
     /** The other paths that the kernel has, until they have had their one trial job. */
     private final Deque<SlowPath> awaitingTrial = new ArrayDeque<>();
@@ -77,9 +78,7 @@ public final class SlowPaths implements Source {
         this.largeGuestPrograms = new LargeGuestPrograms(kernel, corpus.validStartStates());
         this.stepsBeforeStart = userWantsAll ? 0 : SearchBudget.BEFORE_SLOW_PATHS;
         this.hugetlbTransitions = CorpusQueue.once(
-                corpus,
-                transition -> transition.program().uses(Arg.HUGETLB)
-                        && transition.hasNoInjectedFailure());
+                corpus, transition -> transition.program().uses(Arg.HUGETLB) && transition.hasNoInjectedFailure());
         for (SlowPath path : SlowPath.values()) {
             if (kernel.has(path.feature)) {
                 boolean patchChangesItsFiles = changedFiles.stream().anyMatch(path.files.asPredicate());
@@ -165,7 +164,8 @@ public final class SlowPaths implements Source {
     /** Returns the numbers of tests that were not run, by the label that the report gives them. */
     @Override
     public Map<String, Long> testsLeftOut() {
-        String hibernationReason = kernelResumes ? whyLeftOut(SlowPath.HIBERNATION) : ", since the kernel did not resume";
+        String hibernationReason =
+                kernelResumes ? whyLeftOut(SlowPath.HIBERNATION) : ", since the kernel did not resume";
         long giganticTransitions = kernel.has(Feature.GIGANTIC) ? hugetlbTransitions.waitingCount() : 0;
         Map<String, Long> counts = new TreeMap<>();
         counts.put("slow programs that ended early", abandonedPrograms);

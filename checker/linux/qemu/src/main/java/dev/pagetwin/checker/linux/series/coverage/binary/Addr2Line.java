@@ -45,7 +45,16 @@ public record Addr2Line(Build build, Toolchain tools) {
                 // Read the addresses from the file (@). Print addresses (-a), functions (-f) and inlined calls (-i),
                 // one row each (-p). -e names the executable.
                 String vmlinux = build.vmlinux().toString();
-                String output = tools.run(build.directory(), "addr2line", "@" + addressFile, "-a", "-f", "-i", "-p", "-e", vmlinux)
+                String output = tools.run(
+                                build.directory(),
+                                "addr2line",
+                                "@" + addressFile,
+                                "-a",
+                                "-f",
+                                "-i",
+                                "-p",
+                                "-e",
+                                vmlinux)
                         .outputOrThrow("addr2line: ");
                 parseRows(output, chains);
             });

@@ -35,7 +35,8 @@ public record ConditionalBranches(Build build, KernelSymbols symbols, Addr2Line 
             }
         }
         Map<Integer, List<SourceLine>> lines = new HashMap<>();
-        for (Map.Entry<Long, List<InlinePosition>> branch : addr2Line.inlineChains(branches).entrySet()) {
+        for (Map.Entry<Long, List<InlinePosition>> branch :
+                addr2Line.inlineChains(branches).entrySet()) {
             List<SourceLine> chain =
                     branch.getValue().stream().map(InlinePosition::line).toList();
             lines.put(Trace.instruction(branch.getKey()), chain);

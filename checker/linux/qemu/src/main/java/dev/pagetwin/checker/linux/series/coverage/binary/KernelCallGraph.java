@@ -79,7 +79,8 @@ public final class KernelCallGraph {
         }
         boolean foundImageStart = references.imageStart != 0;
         if (foundImageStart) {
-            references.addFunctionsAndReferences(symbols, ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN));
+            references.addFunctionsAndReferences(
+                    symbols, ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN));
         }
         return references;
     }

@@ -59,11 +59,14 @@ public final class KernelSymbols {
         if (!symbolsByName.isEmpty()) {
             return symbolsByName;
         }
-        String listing = tools.run(build.directory(), "nm", "--defined-only", build.vmlinux().toString())
+        String listing = tools.run(
+                        build.directory(),
+                        "nm",
+                        "--defined-only",
+                        build.vmlinux().toString())
                 .outputOrThrow("nm: ");
-        List<ElfSymbol> code = ElfSymbol.parse(listing).stream()
-                .filter(ElfSymbol::isCode)
-                .toList();
+        List<ElfSymbol> code =
+                ElfSymbol.parse(listing).stream().filter(ElfSymbol::isCode).toList();
         // Each symbol reaches to the next higher start address.
         TreeSet<Long> starts = new TreeSet<>();
         code.forEach(symbol -> starts.add(symbol.address()));

@@ -12,7 +12,13 @@ import java.util.Set;
  * @param writeHandlers the functions that run when it is set
  */
 public record Knob(
-        Kind kind, String name, String path, int line, boolean writable, Set<String> stateNames, Set<String> writeHandlers) {
+        Kind kind,
+        String name,
+        String path,
+        int line,
+        boolean writable,
+        Set<String> stateNames,
+        Set<String> writeHandlers) {
     /** How a knob is declared. */
     public enum Kind {
         SYSFS("sysfs file"),

@@ -4,7 +4,6 @@ import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Token;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
-import dev.pagetwin.checker.linux.series.coverage.knob.Knob.Kind;
 import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;

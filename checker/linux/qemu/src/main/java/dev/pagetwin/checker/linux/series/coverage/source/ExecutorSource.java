@@ -26,7 +26,8 @@ public final class ExecutorSource {
      * the kernel makes on behalf of a process.
      */
     private static final Set<String> SYSTEM_CALL_NUMBERS = Stream.concat(
-                    Stream.of(NR_RESTART_SYSCALL, NR_RT_SIGRETURN), firstGroups("(?:\\bNR_\\w+ =|mov x8,) (\\d+)", TEXT))
+                    Stream.of(NR_RESTART_SYSCALL, NR_RT_SIGRETURN),
+                    firstGroups("(?:\\bNR_\\w+ =|mov x8,) (\\d+)", TEXT))
             .collect(Collectors.toSet());
 
     /**

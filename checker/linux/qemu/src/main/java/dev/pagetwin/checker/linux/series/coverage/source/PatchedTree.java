@@ -109,7 +109,8 @@ public final class PatchedTree {
 
     /** A changed file as it is without the series. */
     public SourceFile unpatchedFile(String path) {
-        return unpatchedFiles.computeIfAbsent(path, unused -> SourceFile.of(path, unpatchedTexts.getOrDefault(path, "")));
+        return unpatchedFiles.computeIfAbsent(
+                path, unused -> SourceFile.of(path, unpatchedTexts.getOrDefault(path, "")));
     }
 
     /** Returns the text of a patched file, or the empty string if there is no such file. */

@@ -38,8 +38,9 @@ public sealed interface Formula {
         for (String operator : List.of("||", "&&")) {
             int operatorIndex = indexOutsideParentheses(words, operator);
             if (operatorIndex >= 0) {
-                List<Formula> sides =
-                        List.of(parse(words.subList(0, operatorIndex), expectedValue), parse(words.subList(operatorIndex + 1, words.size()), expectedValue));
+                List<Formula> sides = List.of(
+                        parse(words.subList(0, operatorIndex), expectedValue),
+                        parse(words.subList(operatorIndex + 1, words.size()), expectedValue));
                 // De Morgan's laws: negating "a || b" gives "!a && !b", and negating "a && b" gives "!a || !b".
                 boolean needsBoth = operator.equals("&&") == expectedValue;
                 return needsBoth ? new All(sides) : new Any(sides);

@@ -29,7 +29,8 @@ public final class StateFiles {
      * @throws IOException if a file cannot be accessed
      */
     public static void write(Path file, String text) throws IOException {
-        Path temporary = Files.createTempFile(Files.createDirectories(Directories.parent(file)), ".new-", /* suffix= */ null);
+        Path temporary =
+                Files.createTempFile(Files.createDirectories(Directories.parent(file)), ".new-", /* suffix= */ null);
         Files.writeString(temporary, text);
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     }

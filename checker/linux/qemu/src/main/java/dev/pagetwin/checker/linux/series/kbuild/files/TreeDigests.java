@@ -74,8 +74,10 @@ public record TreeDigests(Path tree, TreeListing listing, Path index, Runnable c
             checkStop.run();
             List<String> command = new ArrayList<>(List.of("sha256sum", "--zero", "--"));
             command.addAll(paths.subList(from, Math.min(paths.size(), from + FILES_PER_COMMAND)));
-            String output =
-                    new Subprocess(command).inDirectory(tree).run(index, SHA256SUM_TIMEOUT).out();
+            String output = new Subprocess(command)
+                    .inDirectory(tree)
+                    .run(index, SHA256SUM_TIMEOUT)
+                    .out();
             // Each line is "HASH  PATH" and a NUL.
             // If sha256sum was killed, its last line may name only the start of a path.
             String wholeLines = output.substring(0, output.lastIndexOf('\0') + 1);
@@ -85,7 +87,8 @@ public record TreeDigests(Path tree, TreeListing listing, Path index, Runnable c
                     String sha256 = fields[0];
                     String path = fields[1];
                     // Give the digest the same form as VersionFiles.digestOfFile() does.
-                    char kindLetter = VersionFiles.kindOf(tree.resolve(path)).name().charAt(0);
+                    char kindLetter =
+                            VersionFiles.kindOf(tree.resolve(path)).name().charAt(0);
                     digests.put(path, kindLetter + Digest.ofSha256(sha256));
                 }
             }

@@ -54,7 +54,8 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
             boolean needsCompiling = isSelftest || program.file().toString().endsWith(".c");
             if (needsCompiling) {
                 ProgramCompiler compiler = new ProgramCompiler(setup, new TreeCopier(linux, version), progress);
-                Directories.withTemporary(scratch, work -> archive.file(pathInGuest, compiler.compile(program, cache, work)));
+                Directories.withTemporary(
+                        scratch, work -> archive.file(pathInGuest, compiler.compile(program, cache, work)));
             } else {
                 archive.file(pathInGuest, Files.readAllBytes(program.file()));
                 new SharedLibraries(setup, program.file(), archive)

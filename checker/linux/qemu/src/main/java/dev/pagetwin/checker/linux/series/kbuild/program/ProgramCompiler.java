@@ -84,7 +84,8 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
             String file = program.file().toString();
             files = List.of(file);
             if (!Files.isDirectory(selftestTree)
-                    || !UserProgram.hasMain(file, copier.read(selftestTree, file).text())) {
+                    || !UserProgram.hasMain(
+                            file, copier.read(selftestTree, file).text())) {
                 throw new BadInput(file + ": no such program in " + selftestTree + "; give a C file with main()");
             }
             copier.copyFromTree(selftestTree, PATHS_FOR_SELFTESTS, work);
@@ -166,13 +167,15 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         Toolchain tools = setup.toolchain();
         Path libc = setup.libc();
         progress.at(
-                step == ScriptStep.INSTALL_HEADERS ? "installing the headers" : "compiling " + fileNames, /* steps= */ 0, /* max= */ 0);
+                step == ScriptStep.INSTALL_HEADERS ? "installing the headers" : "compiling " + fileNames,
+                /* steps= */ 0,
+                /* max= */ 0);
         // The script may run the compiler and the host's tools, read the libc and the headers, and write only to work.
         Sandbox sandbox =
                 HostTools.visibleIn(tools.sandbox()).reading(libc, headers).writing(work);
         // The second "sh" is the script's $0, and its arguments follow.
-        List<String> command = new ArrayList<>(
-                List.of("sh", "-c", script(), "sh", tools.prefix(), libc.toString(), headers.toString(), step.argument));
+        List<String> command = new ArrayList<>(List.of(
+                "sh", "-c", script(), "sh", tools.prefix(), libc.toString(), headers.toString(), step.argument));
         command.addAll(files);
         Subprocess.Result result =
                 new Subprocess(sandbox.wrap(command)).inDirectory(work).run(Directories.parent(work), STEP_TIMEOUT);
@@ -180,7 +183,8 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         if (result.succeeded() && isPlainFileOrDirectory(output)) {
             return output;
         }
-        boolean mayLackSourceFile = step == ScriptStep.COMPILE_C_FILES && result.err().contains("undefined reference");
+        boolean mayLackSourceFile =
+                step == ScriptStep.COMPILE_C_FILES && result.err().contains("undefined reference");
         String advice = mayLackSourceFile ? "; quote all C files of a program together, as in 'main.c util.c'" : "";
         // Remove the temporary directory from the paths in the compiler's messages.
         throw compileError(
