@@ -43,9 +43,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A {@link SeededBug} describes a known bug: the design that has it, the preset in which it shows, and how to
  * recognise it. A <em>counterexample</em> is a sequence of steps that ends in a <em>divergence</em>, a failed check of
- * the design against the specification. Despite its name, the class {@link ExplorationSettings} is not a reviewer's
- * question. It
- * holds the parameters of one exhaustive search.
+ * the design against the specification.
  */
 public final class ReviewAnswerer {
     private static final long SEED = 1;
