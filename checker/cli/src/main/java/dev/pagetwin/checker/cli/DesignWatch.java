@@ -148,7 +148,7 @@ final class DesignWatch {
     private RunResult compileAndCheck(DesignOptions roundOptions, DesignSaves saves, RunContext context) {
         RunResult result;
         try {
-            // The compiler may find further source files. followSources watches their directories too.
+            // The compiler may find further source files, whose directories are then watched too.
             roundOptions.compile(context.progress(), saves::watchSourceDirectory);
             result = checkUntilSave(roundOptions, saves, context);
         } catch (RuntimeException | Error e) {

@@ -262,7 +262,7 @@ final class ChosenRun {
 
     /** The failure, with all steps. Call only if the run {@link #hasFailed}. */
     Counterexample counterexample() {
-        // byHand builds the counterexample from the user's steps as they are, without searching or shrinking.
+        // The counterexample has the user's steps as they are, without searching or shrinking.
         Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(
                 servedModel.design(), compare(), servedModel.bug(), servedModel.bounds(), run.recorded());
         return cex.withDescription(cex.description(), servedModel.seededBugExplanation());

@@ -93,7 +93,7 @@ class SweepTest {
                 return interrupted || failFast && !failures.isEmpty();
             }
         };
-        // With one thread, an engine needs no closing and stays usable for lookFor.
+        // With one thread, an engine needs no closing and stays usable for lookForOutcomesOf.
         Engine engine = new Engine.Threads(new Kernels(features, Patch.NONE, kernel, null), threads, listener);
         Sweep sweep = new Sweep(new Runner(kernel), features, engine, listener, /* checksLeaks= */ true);
         sweep.run(test.cases(), exhaustive);
