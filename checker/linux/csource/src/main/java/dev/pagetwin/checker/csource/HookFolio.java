@@ -15,13 +15,20 @@ import java.util.List;
  * class answers the C code's questions about {@code struct page}: the folio's size, its swap entry and its flags. For
  * any other page, the answer comes straight from the model.
  *
+ * <p>The C code can also read {@code folio->swap} straight from memory. {@link TableMemory} forwards each access to the
+ * {@code struct page} array to {@link #read} or {@link #write}, which is why this class is a {@code ForwardedWords}.
+ *
+ * <p>The C code keeps each swap slot's saved tags in a store of its own, which the checker can reach only through the
+ * two hooks. So the checker calls the hooks itself, on two <em>scratch pages</em> that are not in the model. To read
+ * from the store it calls the restore hook, and to write to the store it calls the save hook.
+ *
  * <p>Where an answer is not the model's own, a {@link Substitution} is recorded, so that the report can say so.
  */
 final class HookFolio implements TableMemory.ForwardedWords {
-    /** The scratch page to which the checker restores a slot's saved tags, in order to read them. */
+    /** The scratch page for reading the store: the restore hook copies a slot's saved tags to this page. */
     static final int PEEK_PFN = 0xfffff;
 
-    /** The scratch page from which the checker saves tags, in order to set a slot's saved tags. */
+    /** The scratch page for writing the store: the save hook copies this page's tags to a slot. */
     static final int FILL_PFN = 0xffffe;
 
     /** The position of the swap type in the stubs' {@code swp_entry_t}. */
@@ -85,8 +92,12 @@ final class HookFolio implements TableMemory.ForwardedWords {
         runningHook = Hook.NONE;
     }
 
-    /** Ends the checker's calls on a scratch page, so that later calls are not mistaken for such calls. */
+    /**
+     * Makes {@link #isScratchPage()} and {@link #isFillPage} false again, after the checker has used a scratch page.
+     * Both look at {@link #folioHead}, which would otherwise keep the scratch PFN until the next save or restore.
+     */
     void forgetScratchPage() {
+        // Any PFN other than the two scratch PFNs would do.
         folioHead = 0;
     }
 
@@ -108,7 +119,8 @@ final class HookFolio implements TableMemory.ForwardedWords {
 
     /** Records a substitution for the report, unless the running call is the checker's own, on a scratch page. */
     void recordSubstitution(Substitution substitution) {
-        if (runningHook == Hook.NONE || !isScratchPage(folioHead)) {
+        boolean isCheckersOwnCall = runningHook != Hook.NONE && isScratchPage(folioHead);
+        if (!isCheckersOwnCall) {
             coverage.recordSubstitution(substitution);
         }
     }
@@ -209,29 +221,33 @@ final class HookFolio implements TableMemory.ForwardedWords {
         return switch (flag) {
             case SWAPCACHE -> true;
             case DIRTY, MAPPED -> false;
+            // The page FILL_PFN has no flags in the model, and poses as an ordinary anonymous page on its way to swap.
             case ANON -> pfn == FILL_PFN || hasFlagInModel(pfn, flag);
             default -> hasFlagInModel(pfn, flag);
         };
     }
 
-    /**
-     * A flag during a restore. A folio that bypassed the swap cache is new, and has no flags yet. A folio that was read
-     * into the swap cache becomes anonymous only when it is first mapped.
-     */
+    /** A flag during a restore. */
     private boolean hasFlagDuringRestore(int pfn, PageFlag flag) {
         if (pfn == PEEK_PFN) {
             // The scratch page poses as a page that was just read into the swap cache.
             return flag == PageFlag.SWAPCACHE;
         }
-        // The folio has bypassed the swap cache, or the model does not have this flag set either.
-        if (!hasFlagInModel(pfn, PageFlag.SWAPCACHE) || !hasFlagInModel(pfn, flag)) {
+        boolean bypassedSwapCache = !hasFlagInModel(pfn, PageFlag.SWAPCACHE);
+        if (bypassedSwapCache) {
+            // In Linux such a folio is newly allocated, and has no flags yet.
             return false;
         }
         if (flag == PageFlag.ANON) {
-            // PG_mte_tagged is taken as a sign that the folio has been mapped before.
-            return hasFlagInModel(pfn, PageFlag.MAPPED) || hasFlagInModel(pfn, PageFlag.MTE_TAGGED);
+            // In Linux a folio that was read into the swap cache becomes anonymous only when it is first mapped.
+            return hasFlagInModel(pfn, PageFlag.ANON) && hasEverBeenMapped(pfn);
         }
-        return true;
+        return hasFlagInModel(pfn, flag);
+    }
+
+    /** Whether a page is mapped or was mapped before. PG_mte_tagged is taken as the sign of an earlier mapping. */
+    private boolean hasEverBeenMapped(int pfn) {
+        return hasFlagInModel(pfn, PageFlag.MAPPED) || hasFlagInModel(pfn, PageFlag.MTE_TAGGED);
     }
 
     /** Whether the page has the flag in the model. A scratch page is not in the model, and has no flags. */

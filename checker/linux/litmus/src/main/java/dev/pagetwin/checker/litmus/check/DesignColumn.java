@@ -29,9 +29,19 @@ import java.util.stream.Collectors;
  * <p>{@link DesignResults} runs the cases. This class copies their runs into the table, except for the runs that break
  * an {@code assume} line of the test. {@link DesignVerdict} then judges the column, and {@link DesignNotes} describes
  * it.
+ *
+ * <p>A test expands to <em>cases</em>, each with one program. For example, a line {@code any} in a test stands for
+ * every possible call, and gives one case for each. A case can have many <em>runs</em>, since the model tries the
+ * kernel's choices. The <em>outcome</em> of a run consists of <em>facts</em>, named values such as {@code tag=5}.
+ *
+ * <p>The input is a {@link CaseResult} for each case, which has a {@link CaseResult.Runs} for each outcome. The table's
+ * form of the same data is a {@link CaseRuns} for each case, which has a {@link CaseRuns.Tally} for each outcome.
  */
 public final class DesignColumn implements Column {
-    /** The page size in bytes that gives {@code cont} and {@code pmd} their values on the model. */
+    /**
+     * The page size in bytes that is assumed on the model. A test can give a size as {@code cont}, the number of pages
+     * in a contpte block, or as {@code pmd}, the number of pages in a PMD. Both numbers depend on the page size.
+     */
     public static final int PAGE_SIZE = 4096;
 
     private final DesignResults results;
@@ -71,14 +81,16 @@ public final class DesignColumn implements Column {
             CaseRuns inTable = runsOf(testCase);
             // On the model a case runs exactly as written, so all its runs have this one variant of the program.
             Variant variant = Variant.exactly(testCase.program());
-            result.outcomes().forEach((rawOutcome, runs) -> {
+            result.outcomes().forEach((rawOutcome, runsWithOutcome) -> {
                 // The calls that replace an "any" line have shifted the numbers of the later calls.
                 RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(rawOutcome);
+                int count = runsWithOutcome.count();
                 if (appliesAssumptions && test.breaksAssumption(testCase, outcome)) {
-                    runsLeftOutByAssume += runs.count();
+                    runsLeftOutByAssume += count;
                 } else {
-                    inTable.add(outcome, new CaseRuns.Tally(variant, testCase.program(), runs.count(), runs.release()));
-                    runsInTable += runs.count();
+                    String release = runsWithOutcome.release();
+                    inTable.add(outcome, new CaseRuns.Tally(variant, testCase.program(), count, release));
+                    runsInTable += count;
                 }
             });
             String reasons = result.failures().stream()
@@ -109,17 +121,19 @@ public final class DesignColumn implements Column {
 
     /**
      * Returns the outcomes that the model allows for a case on a Linux release such as {@code 6.12}, whatever the test
-     * assumes. For a release that is not among {@link #releases}, the outcomes of all releases are allowed. The list is
-     * empty unless all runs of the case were made and have passed.
+     * assumes.
      */
     public List<RunOutcome> allowed(Litmus.Case testCase, String release) {
         List<RunOutcome> allowed = new ArrayList<>();
-        if (!results.resultsByCase().containsKey(testCase.key()) || !isComplete(testCase)) {
+        boolean hasResult = results.resultsByCase().containsKey(testCase.key());
+        if (!hasResult || !isComplete(testCase)) {
+            // Some runs are missing or have failed, so the full set of outcomes is unknown. The list stays empty.
             return allowed;
         }
+        // On a release that the model does not know, the outcomes of all known releases are allowed.
         boolean isKnownRelease = releases().contains(release);
         results.resultOf(testCase).outcomes().forEach((outcome, runs) -> {
-            boolean occursOnRelease = runs.release().isEmpty() || runs.release().equals(release);
+            boolean occursOnRelease = occursOnAllReleases(runs) || runs.release().equals(release);
             if (!isKnownRelease || occursOnRelease) {
                 allowed.add(testCase.anyChoice().renumberedAsInFile(outcome));
             }
@@ -127,24 +141,33 @@ public final class DesignColumn implements Column {
         return allowed;
     }
 
+    /** Whether all releases have the outcome of these runs. The runs name a release only if it alone has it. */
+    private static boolean occursOnAllReleases(CaseResult.Runs runs) {
+        return runs.release().isEmpty();
+    }
+
     @Override
     public List<String> releases() {
         return CaseResult.RELEASES;
     }
 
-    /** Describes each known difference from Linux that has made this fact unknown in one of these cases. */
+    /**
+     * Describes each model limit that hides this fact in one of these cases. A {@link ModelLimit} is a known difference
+     * between the model and Linux. When a run meets a limit, the limit <em>hides</em> the facts that it affects: the
+     * outcome gives their values as unknown.
+     */
     @Override
     public List<String> modelLimitsHiding(String fact, List<Litmus.Case> cases) {
-        List<String> differences = new ArrayList<>();
-        results.factsHiddenByLimits(cases).forEach((limit, facts) -> {
-            if (facts.contains(fact)) {
-                differences.add(limit.difference());
+        List<String> descriptions = new ArrayList<>();
+        results.factsHiddenByLimits(cases).forEach((limit, hiddenFacts) -> {
+            if (hiddenFacts.contains(fact)) {
+                descriptions.add(limit.difference());
             }
         });
-        return differences;
+        return descriptions;
     }
 
-    /** The known differences from Linux that have made facts unknown. */
+    /** The model limits that hide at least one fact in some case of the test. */
     public Set<ModelLimit> limitsMet() {
         return results.factsHiddenByLimits(test().cases()).keySet();
     }
@@ -159,7 +182,10 @@ public final class DesignColumn implements Column {
         return !runsOf(testCase).isIncomplete() && !stop.shouldStop();
     }
 
-    /** Names the operations of the shortest run with this outcome. Empty if the case has no other outcome. */
+    /**
+     * Tells how this outcome comes about, by naming the operations of its shortest run. Returns an empty string if all
+     * runs of the case have the same outcome, since then there is nothing to tell apart.
+     */
     @Override
     public String describeRun(Litmus.Case testCase, RunOutcome outcome) {
         if (results.resultOf(testCase).outcomes().size() == 1) {
@@ -176,7 +202,7 @@ public final class DesignColumn implements Column {
 
     /** Gives a phrase such as "as Linux 6.12, the steps A, B", where A and B are the operations of one of the runs. */
     private static String describeSteps(CaseResult.Runs runs) {
-        String release = runs.release().isEmpty() ? "" : "as Linux " + runs.release() + ", ";
+        String release = occursOnAllReleases(runs) ? "" : "as Linux " + runs.release() + ", ";
         return runs.witness().ops().stream()
                 .map(op -> Ops.kindOf(op).name())
                 .collect(Collectors.joining(", ", release + "the steps ", ""));

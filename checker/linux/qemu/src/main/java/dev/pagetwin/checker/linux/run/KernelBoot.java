@@ -7,6 +7,7 @@ import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.MemoryOptions;
+import dev.pagetwin.checker.linux.guest.vm.Setting;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
@@ -32,9 +33,9 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -46,6 +47,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Probe the kernel's features, read its known failures, and create the {@link KernelRun}.
  *   <li>Run the command, if the kernel has swap and memory tagging (MTE).
  * </ol>
+ *
+ * <p>A <em>baseline</em> has nothing to do with the base. It is a file that lists known failures, so that they are not
+ * reported as new. Each failure is listed by its {@link Signature}, a text that identifies it.
  */
 public final class KernelBoot {
     private KernelBoot() {}
@@ -123,10 +127,16 @@ public final class KernelBoot {
      * sysctl. Also notes the versions of the tools, and whether the guest is slow to reset.
      */
     private static void checkGuest(VmConfig vm, Runner runner, KernelSummary summary) {
-        vm.refusedSettings(runner.vm()).forEach((setting, error) -> {
+        Map<Setting, String> errorBySetting = vm.refusedSettings(runner.vm());
+        if (!errorBySetting.isEmpty()) {
+            // Only the first refused setting is reported.
+            Map.Entry<Setting, String> firstRefusal =
+                    errorBySetting.entrySet().iterator().next();
+            Setting setting = firstRefusal.getKey();
+            String error = firstRefusal.getValue();
             String expected = error.equals("ENOENT") ? "a file that it has" : "a value that it takes";
             throw new BadInput("--set " + setting + ": the kernel returns " + error + ", expected " + expected);
-        });
+        }
         vm.host().versions().lines().forEach(line -> summary.detailNote(Topic.TOOLS, line));
         String whyNoSnapshots = runner.vm().whyNoSnapshots();
         if (whyNoSnapshots != null) {
@@ -138,8 +148,8 @@ public final class KernelBoot {
     private static KernelRun probe(
             KernelTarget target, Runner runner, @Nullable Runner base, RunContext context, KernelSummary summary) {
         Capabilities features = FeatureProbe.features(runner);
-        List<Signature> knownSignatures = readKnownSignatures(target, features.release(), context, summary);
-        Judge judge = new Judge(runner, features, base, target.vm().changedCode(), knownSignatures, context.stop());
+        List<Signature> knownFailures = readKnownFailures(target, features.release(), context, summary);
+        Judge judge = new Judge(runner, features, base, target.vm().changedCode(), knownFailures, context.stop());
         return new KernelRun(
                 target,
                 context,
@@ -147,7 +157,7 @@ public final class KernelBoot {
                 runner,
                 base,
                 features,
-                knownSignatures,
+                knownFailures,
                 judge,
                 /* reportedBugs= */ new ArrayList<>(),
                 /* regressions= */ new LinkedHashMap<>(),
@@ -157,16 +167,10 @@ public final class KernelBoot {
                 /* ranOnBase= */ new BitSet());
     }
 
-    /** Returns the signatures of the known failures, which are listed in files called baselines. */
-    private static List<Signature> readKnownSignatures(
+    /** Returns the known failures that the baselines list, sorted and without duplicates. */
+    private static List<Signature> readKnownFailures(
             KernelTarget target, String release, RunContext context, KernelSummary summary) {
-        // Compare by identity: an empty --baseline file equals NONE, but must turn the default baselines off.
-        boolean userGaveBaseline = context.baseline() != Baseline.NONE;
-        Stream<Baseline> baselines = userGaveBaseline
-                        || target.knownFailureFiles().isEmpty()
-                ? Stream.of(context.baseline())
-                : defaultBaselineFiles(target, release, summary).stream().map(Baseline::read);
-        return baselines
+        return chooseBaselines(target, release, context, summary).stream()
                 .flatMap(baseline -> baseline.signatures().stream())
                 .distinct()
                 .sorted()
@@ -174,18 +178,35 @@ public final class KernelBoot {
                 .toList();
     }
 
-    /**
-     * Chooses among the baselines that come with pagetwin. Without a base, the baselines alone excuse failures. Then
-     * only the files whose bugs are not fixed in this release are used, and the summary names them.
-     */
+    /** Returns the user's {@code --baseline} if there is one, and otherwise the baselines that come with pagetwin. */
+    private static List<Baseline> chooseBaselines(
+            KernelTarget target, String release, RunContext context, KernelSummary summary) {
+        // Compare by identity: an empty --baseline file equals NONE, but must turn the default baselines off.
+        boolean userGaveBaseline = context.baseline() != Baseline.NONE;
+        if (userGaveBaseline) {
+            return List.of(context.baseline());
+        }
+        if (target.knownFailureFiles().isEmpty()) {
+            return List.of();
+        }
+        return defaultBaselineFiles(target, release, summary).stream()
+                .map(Baseline::read)
+                .toList();
+    }
+
+    /** Chooses among the baselines that come with pagetwin for this kernel, the target's known-failure files. */
     private static List<Path> defaultBaselineFiles(KernelTarget target, String release, KernelSummary summary) {
-        if (target.base() != null) {
+        boolean hasUnpatchedKernel = target.base() != null;
+        if (hasUnpatchedKernel) {
             return target.knownFailureFiles();
         }
+        // With no unpatched kernel to compare with, the baselines alone decide which failures are excused. So use only
+        // the files whose bugs are not fixed in this release, and name them in the summary.
         List<Path> files = StockBaselines.unfixedIn(release, target.knownFailureFiles());
-        String names =
+        String joinedNames =
                 files.stream().map(file -> String.valueOf(file.getFileName())).collect(Collectors.joining(", "));
-        summary.note(Topic.BASELINE, LinuxCounterexamples.DIRECTORY + "/known/" + names + "; --baseline replaces it");
+        summary.note(
+                Topic.BASELINE, LinuxCounterexamples.DIRECTORY + "/known/" + joinedNames + "; --baseline replaces it");
         return files;
     }
 

@@ -20,8 +20,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * error, or read other data or tags. Nor may a call accept a tagged address that the base refuses.
  *
  * <p>Some differences are the kernel's free choice, such as whether a page of zeros is populated. {@link
- * AcceptableDifferences} and {@link MemoryFailure} list those. A difference is described by a {@link Mismatch},
- * whose found value is the patched kernel's, and whose only allowed value is the base's.
+ * AcceptableDifferences} lists those. A difference is described by a {@link Mismatch}, whose found value is the patched
+ * kernel's, and whose only allowed value is the base's.
+ *
+ * <p>{@code MADV_HWPOISON} simulates a hardware error in a page frame, which is then <em>poisoned</em>. {@link
+ * MemoryFailure} has two rules for such a page. One excuses a difference: the patched kernel may report the page as
+ * lost although the base has kept it. The other finds a regression: a process must not read the poisoned frame.
  */
 public final class Compatibility {
     /**
@@ -55,8 +59,10 @@ public final class Compatibility {
 
     /**
      * Compares two runs of a program up to their first difference. If that difference is acceptable, the two kernels
-     * are in different states, so later differences prove nothing. There is one exception: it is always a regression if
-     * the patched kernel silently reads a poisoned frame whose loss the base reports.
+     * are in different states, so later differences prove nothing.
+     *
+     * <p>One later difference is a regression all the same: an access to a poisoned page gets SIGBUS or an error on the
+     * base, but the patched kernel lets it read the corrupt data.
      *
      * @param base what each completed call has observed on the base: its result, and the data and tags that it has
      *     read. Whatever a call does not read is 0
@@ -92,7 +98,10 @@ public final class Compatibility {
                 continue;
             }
             Program upToCall = program.firstCalls(i + 1);
-            if (AcceptableDifferences.isAcceptable(upToCall, base.get(i), patched, difference)
+            // The specification may have to replay the patched kernel's run, so that run is passed whole. Of the base,
+            // only this call's observation is needed.
+            Observation thisCallOnBase = base.get(i);
+            if (AcceptableDifferences.isAcceptable(upToCall, thisCallOnBase, patched, difference)
                     || MemoryFailure.isReportedLoss(upToCall, call, difference)) {
                 return null;
             }
@@ -123,13 +132,19 @@ public final class Compatibility {
     }
 
     /** Whether two results differ only in how many pages the kernel has chosen to move or to keep. */
-    private static boolean differsOnlyInPageCount(Call call, Mismatch result) {
-        if (result.found() < 0) {
+    private static boolean differsOnlyInPageCount(Call call, Mismatch difference) {
+        boolean failsOnPatchedKernel = difference.found() < 0;
+        if (failsOnPatchedKernel) {
             return false;
         }
-        // INSPECT walks over a range, for example by reading pagemap, and returns a number of pages.
-        boolean countsPages = call.type() == CallType.INSPECT && baseValue(result) >= 0;
-        return call.type() == CallType.MIGRATE || (countsPages && !isShortRead(call, result));
+        if (call.type() == CallType.MIGRATE) {
+            // Migration may leave any page where it is, and move_pages() returns the number of such pages.
+            return true;
+        }
+        // INSPECT walks over a range and returns a number of pages. That number is the kernel's choice, except that a
+        // read of pagemap must not return fewer entries than on the base.
+        boolean succeedsOnBase = baseValue(difference) >= 0;
+        return call.type() == CallType.INSPECT && succeedsOnBase && !isShortRead(call, difference);
     }
 
     /**
@@ -141,11 +156,15 @@ public final class Compatibility {
     }
 
     /** Whether a read of pagemap has returned fewer entries than on the base. */
-    public static boolean isShortRead(Call call, Mismatch result) {
-        return readsPagemap(call) && result.found() >= 0 && result.found() < baseValue(result);
+    public static boolean isShortRead(Call call, Mismatch difference) {
+        return readsPagemap(call) && difference.found() >= 0 && difference.found() < baseValue(difference);
     }
 
-    /** Describes a regression for the report. */
+    /**
+     * Describes a regression for the report. The texts can say that the base had no error and no fault, because {@link
+     * AcceptableDifferences} has accepted every difference in which the base had one. It has also accepted every pair
+     * of successful results, apart from a short read.
+     */
     private static String message(Call call, Mismatch difference) {
         if (isShortRead(call, difference)) {
             return "read " + difference.found() + " entries, and " + baseValue(difference) + " on the base";

@@ -16,8 +16,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Everything that determines a guest: the kernel, its memory and CPUs, its boot parameters, and what the QEMU plugin
  * observes. {@link #boot} starts it. A guest has no network, no disk and no access to the host's files.
  *
+ * <p>The word "image" has two meanings here. The component {@link #image} is the kernel's file. The interface {@link
+ * Vm.Image} stands for anything that can boot a VM, as this record can.
+ *
+ * @param image the kernel's file, which QEMU gets with {@code -kernel}
  * @param megabytes the memory of each of the two NUMA nodes
- * @param parameters further words for the kernel's command line
+ * @param parameters further words for the kernel's command line. Two words are switches for the plugin instead:
+ *     {@link #NO_MONITORS} and {@link #NO_FAST_PATHS}
  * @param changedCode the instructions that the patch under test changes, numbered as by {@link Trace#instruction}
  * @param settings the files that the guest writes at boot, in this order; a kernel that refuses one still boots
  * @param layout where the plugin finds the kernel's data structures
@@ -168,21 +173,39 @@ public record VmConfig(
                 /* footprints= */ true);
     }
 
-    /** If this guest is monitored but has no layout yet, returns it with the layout that is supplied. */
+    /**
+     * Returns a guest whose plugin can read the kernel's state after each call, for which the plugin needs a layout.
+     * This guest is returned unchanged if it has a layout already, or if monitoring is off.
+     *
+     * @param fallbackLayout supplies the layout for a kernel that came without one, such as a distribution's kernel
+     */
     @Override
-    public Vm.Image readingState(Supplier<Layout> stockLayout) {
-        return layout.equals(Layout.NONE) && isMonitored() ? withLayout(stockLayout.get()) : this;
+    public Vm.Image readingState(Supplier<Layout> fallbackLayout) {
+        boolean needsLayout = layout.equals(Layout.NONE) && isMonitored();
+        return needsLayout ? withLayout(fallbackLayout.get()) : this;
     }
 
+    /**
+     * Whether the plugin reads this part of the kernel's state, such as the swap slots. Monitoring must be on, and the
+     * layout must have all that the part needs.
+     */
     @Override
     public boolean reads(Layout.Part part) {
         return isMonitored() && layout.missing(part).isEmpty();
     }
 
+    /**
+     * Returns the reason why tests on two CPUs are unavailable, or null if they are available. Such a test must give
+     * the same run each time ("repeat"), but from QEMU 10.2 on, the host's timing can decide when the CPUs take turns.
+     */
     @Override
     public @Nullable String whyOnlyOneCpu() {
         QemuVersion qemu = host.qemuVersion();
-        return qemu.repeatsTwoCpus() ? null : "they may not repeat in QEMU " + qemu + ", only in 10.0 and 10.1";
+        if (qemu.repeatsTwoCpus()) {
+            return null;
+        }
+        // In the report, "they" are the runs on two CPUs.
+        return "they may not repeat in QEMU " + qemu + ", only in 10.0 and 10.1";
     }
 
     /** The settings that a kernel did not take at its boot, each with the name of the error. */

@@ -6,30 +6,40 @@ import dev.pagetwin.checker.linux.search.CorpusQueue;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.Source;
+import dev.pagetwin.checker.linux.search.Transition;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs a {@link LeakCheck} for each transition with an injected failure that {@link FaultInjection} has added to the
- * corpus.
+ * Checks the kernel's error paths for memory leaks. {@link FaultInjection} tests calls with a failing allocation or a
+ * SIGKILL. The search records each tested call as a {@link Transition} in the {@link Corpus}, its store of results.
+ * This class takes such transitions from there, and has each repeated once in a {@link LeakCheck}.
  */
 final class ErrorPathLeakChecks implements Source {
-    private final Capabilities kernel;
+    private final Capabilities kernelFeatures;
     private final CorpusQueue queue;
 
     ErrorPathLeakChecks(Corpus corpus) {
-        this.kernel = corpus.kernels().features();
-        this.queue = CorpusQueue.once(
-                corpus, transition -> transition.move().hasInjectedFailure() && transition.wasEffectChecked());
+        this.kernelFeatures = corpus.kernels().features();
+        this.queue = CorpusQueue.once(corpus, ErrorPathLeakChecks::needsLeakCheck);
     }
 
     /**
-     * Returns a job with a single program, since an injected failure hits the same place only in the first program of a
-     * batch.
+     * Whether a call had an injected failure and is relevant to the patch under test. The search leaves a call's effect
+     * unchecked only if the call has missed the patch.
+     */
+    private static boolean needsLeakCheck(Transition transition) {
+        return transition.move().hasInjectedFailure() && transition.wasEffectChecked();
+    }
+
+    /**
+     * Returns a job with a single program. A leak check can run several programs in one boot, but earlier programs
+     * change the kernel's state and timing. The failure would then be injected at another point of the call, and test
+     * another error path.
      */
     @Override
     public @Nullable Job next() {
-        return LeakCheck.of(queue.next(1), kernel);
+        return LeakCheck.of(queue.next(1), kernelFeatures);
     }
 
     @Override

@@ -18,13 +18,28 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The part of the directed search that varies the calls around a transition of the corpus. Each job has two plans. The
- * first makes similar calls instead of the transition's call. The second makes further calls after it, since a wrong
- * state may do harm only later.
+ * Varies the calls around an earlier test that did something new. This is one source of tests for the <em>directed
+ * search</em>, which looks for calls that run <em>the patch</em>: the kernel code that the user has changed.
+ *
+ * <p>A {@link Transition} is one tested call, with the state of memory in which it was made. The <em>corpus</em>
+ * collects the transitions, as in a fuzzer. A {@link Move} is a {@link Call} whose pages are given relative to the
+ * folio under test, so that it can be made in any state. A {@link TransitionPlan} lists the moves to test in one state.
+ *
+ * <p>This class takes a transition from the corpus, and makes two plans, which run together as one job:
+ *
+ * <ol>
+ *   <li>Similar calls instead of the transition's call.
+ *   <li>Further calls after the transition's call, since a wrong state may do harm only later.
+ * </ol>
  */
 final class FollowingCalls extends TransitionSource {
     private final CorpusQueue queue;
-    private final Map<Integer, TryCounts<Move>> triedStateChangesByPath = new HashMap<>();
+
+    /**
+     * How often each state-changing move was planned after a transition. The key is a hash of the transition's path
+     * through the patch, so transitions that ran the same changed code share their counts.
+     */
+    private final Map<Integer, TryCounts<Move>> triedStateChangesByPathHash = new HashMap<>();
 
     FollowingCalls(TransitionPlanner planner) {
         super(planner);
@@ -53,8 +68,8 @@ final class FollowingCalls extends TransitionSource {
                     .limit(SEVERAL_CALLS)
                     .toList();
         }
-        // The transition has no call of its own. Any call that built its state may have reached the patch, so each
-        // type of those calls gets one move.
+        // This transition has no call of its own: it only builds its state and reads the pages back. Any call that
+        // built the state may have reached the patch, so each type of those calls gets one move.
         Set<CallType> typesLeft = new HashSet<>(
                 transition.program().calls().stream().map(Call::type).toList());
         List<Move> moves = new ArrayList<>();
@@ -73,15 +88,17 @@ final class FollowingCalls extends TransitionSource {
     private TransitionPlan callsAfter(Transition transition) {
         State after = transition.after();
         AvailableMoves available = planner.availableMoves(after);
-        TryCounts<Move> tries =
-                triedStateChangesByPath.computeIfAbsent(transition.reach().path(), absent -> new TryCounts<>());
+        int pathHash = transition.reach().path();
+        TryCounts<Move> tries = triedStateChangesByPathHash.computeIfAbsent(pathHash, absent -> new TryCounts<>());
         List<Move> moves = new ArrayList<>(List.of(transition.move()));
         moves.addAll(planner.movesReachingPatch(after, SEVERAL_CALLS));
         moves.addAll(tries.takeLeastTried(planner.shuffleAndThinOut(available.stateChanging()), SEVERAL_CALLS));
         moves.addAll(planner.shuffleAndThinOut(available.all(), MANY_CALLS));
-        return planner.plan(
-                after,
-                moves,
-                transition.ranPatch() ? TransitionChecks.READ_BACK : TransitionChecks.READ_BACK_IF_PATCH_RAN);
+        // A read-back swaps the pages out and checks their contents. If the earlier call, the transition's, has run the
+        // patch, the harm may be done already, so every new move gets a read-back. Otherwise a new move gets a
+        // read-back only if that move itself runs the patch.
+        TransitionChecks checks =
+                transition.ranPatch() ? TransitionChecks.READ_BACK : TransitionChecks.READ_BACK_IF_PATCH_RAN;
+        return planner.plan(after, moves, checks);
     }
 }

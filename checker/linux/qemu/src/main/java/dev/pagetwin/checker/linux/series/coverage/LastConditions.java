@@ -28,8 +28,9 @@ import java.util.stream.IntStream;
  *   <li>Otherwise it repeats the search at each call of the function.
  * </ol>
  *
- * <p>A unit's depth is the number of blocks around it. A {@code CONTROL} unit is the head of a branch or loop, such as
- * {@code if (x)} or {@code else}.
+ * <p>A {@code CONTROL} unit is the head of a branch or loop, such as {@code if (x)} or {@code else}. A unit's depth is
+ * the number of blocks around it, with or without braces. So a body is one deeper than its head. A {@code case} label
+ * belongs to the body of its {@code switch}, and has the same depth as the statements after it.
  */
 final class LastConditions {
     /** The most files that are searched for the callers of one function. */
@@ -66,23 +67,40 @@ final class LastConditions {
      * Walks back from the unit at an index to the nearest condition that ran and that can bypass the unit. Such a
      * condition either encloses the unit, or comes before it and jumps away, as {@code if (err) return;} does.
      *
+     * <p>In this example the walk starts at {@code target()}. At the {@code else} it enters an earlier branch, which is
+     * not on the way to {@code target()}, and so it ignores {@code if (b)}. That branch ends at {@code if (a)}, which
+     * is the answer if it ran.
+     *
+     * <pre>{@code
+     * if (a) {          // depth 1
+     *     if (b)        // depth 2
+     *         return;   // depth 3
+     * } else {          // depth 1
+     *     target();     // depth 2
+     * }
+     * }</pre>
+     *
      * @param followedLabels the goto labels whose jumps the search has followed already, so that it does not loop
      */
     private Optional<Condition> searchBackwards(SourceFunction function, int index, Set<String> followedLabels) {
         List<Unit> units = function.units();
-        // The depth of the block that the walk is in. It falls as the walk leaves blocks.
-        int depth = units.get(index).depth();
-        // Whether the walk is passing an earlier branch of the same "if" or "switch". Execution does not go through
-        // that branch on its way to the unit, so its labels and jumps are ignored.
+        // The depth of the innermost block that holds both the start and the walk's position. A head with a smaller
+        // depth encloses the start.
+        int sharedBlockDepth = units.get(index).depth();
+        // True from an enclosing "else" or case label up to its "if" or "switch". Execution does not go through the
+        // code between them on its way to the start, so the labels and jumps there are ignored.
         boolean inEarlierBranch = false;
+        // Unit 0 is the function's signature, which is neither a label nor a condition.
         for (int i = index; i > 0; i--) {
             Unit unit = units.get(i);
             String firstWord = unit.words().get(0);
-            boolean isEnclosingCase = unit.is(Kind.LABEL) && unit.depth() <= depth && firstWord.matches("case|default");
+            // A deeper case label belongs to a switch that has ended before the start.
+            boolean isEnclosingCase =
+                    unit.is(Kind.LABEL) && unit.depth() <= sharedBlockDepth && firstWord.matches("case|default");
             if (isEnclosingCase) {
                 // The code above this label belongs to other cases of the switch.
                 inEarlierBranch = true;
-            } else if (unit.is(Kind.LABEL) && !inEarlierBranch && followedLabels.add(firstWord)) {
+            } else if (unit.is(Kind.LABEL) && !inEarlierBranch) {
                 // A goto may lead here, so the condition that guards that goto is a candidate.
                 Optional<Condition> guardOfGoto = lastConditionBeforeGotos(function, firstWord, followedLabels);
                 if (guardOfGoto.isPresent()) {
@@ -90,17 +108,17 @@ final class LastConditions {
                 }
             } else if (unit.is(Kind.CONTROL) && i < index) {
                 // This is the head of a branch or loop, other than the unit at which the walk began.
-                boolean enclosesStart = unit.depth() < depth;
+                boolean enclosesStart = unit.depth() < sharedBlockDepth;
                 if (firstWord.equals("else")) {
-                    // An "else" tests nothing, so the walk goes on to its "if". If the walk began inside this "else",
-                    // that "if" must count as enclosing too, so the walk stays at the depth of the "else" body.
+                    // An "else" tests nothing, so the walk goes on to its "if".
                     if (enclosesStart) {
                         inEarlierBranch = true;
-                        depth = unit.depth() + 1;
+                        // Treat the two branches as one block, so that their "if" counts as enclosing the start.
+                        sharedBlockDepth = unit.depth() + 1;
                     }
                     continue;
                 }
-                boolean canBypass = enclosesStart || (!inEarlierBranch && jumpsAway(units, i, depth));
+                boolean canBypass = enclosesStart || (!inEarlierBranch && jumpsAway(units, i, sharedBlockDepth));
                 // The body of a "do" loop always runs.
                 if (canBypass
                         && !firstWord.equals("do")
@@ -108,18 +126,25 @@ final class LastConditions {
                     return Optional.of(Condition.of(tree, function, unit));
                 }
                 if (enclosesStart) {
-                    // The walk has reached the head of the "if" or "switch", and so has left its branches.
+                    // The walk leaves this head's body, with all its branches, for the block around the head.
                     inEarlierBranch = false;
+                    sharedBlockDepth = unit.depth();
                 }
-                depth = Math.min(depth, unit.depth());
             }
         }
         return Optional.empty();
     }
 
-    /** Searches back from each {@code goto} to a label, and returns the first condition that is found. */
+    /**
+     * Searches back from each {@code goto} to a label, and returns the first condition that is found. Each label is
+     * followed only once, and is then in {@code followedLabels}.
+     */
     private Optional<Condition> lastConditionBeforeGotos(
             SourceFunction function, String label, Set<String> followedLabels) {
+        if (followedLabels.contains(label)) {
+            return Optional.empty();
+        }
+        followedLabels.add(label);
         List<Unit> units = function.units();
         for (int i = 0; i < units.size(); i++) {
             if (units.get(i).words().equals(List.of("goto", label, ";"))) {
@@ -136,17 +161,18 @@ final class LastConditions {
      * Whether the branch whose head is at {@code headIndex} has a jump that skips the code after the branch, as in
      * {@code if (err) return;}.
      *
-     * <p>If the branch is at the same depth as the later code, any jump counts. If the branch is deeper, a {@code
-     * break} or {@code continue} may only leave an inner loop, so only {@code return} and {@code goto} count.
+     * @param sharedBlockDepth the depth of the innermost block that holds both the branch and the code that did not run
      */
-    private static boolean jumpsAway(List<Unit> units, int headIndex, int laterCodeDepth) {
-        int branchDepth = units.get(headIndex).depth();
+    private static boolean jumpsAway(List<Unit> units, int headIndex, int sharedBlockDepth) {
+        int headDepth = units.get(headIndex).depth();
+        // If the branch is nested in a further block, a "break" or "continue" may only leave an inner loop. Then only
+        // "return" and "goto" count.
+        boolean everyJumpCounts = headDepth == sharedBlockDepth;
         // Look at the branch's body, and there only at the jumps that no further branch encloses.
         return units.subList(headIndex + 1, units.size()).stream()
-                .takeWhile(unit -> unit.depth() > branchDepth)
-                .filter(unit -> unit.depth() == branchDepth + 1 && unit.jumps())
-                .anyMatch(jump ->
-                        branchDepth == laterCodeDepth || jump.words().get(0).matches("return|goto"));
+                .takeWhile(unit -> unit.depth() > headDepth)
+                .filter(unit -> unit.depth() == headDepth + 1 && unit.jumps())
+                .anyMatch(jump -> everyJumpCounts || jump.words().get(0).matches("return|goto"));
     }
 
     /** The last condition that ran on the way to a call of a function that was never entered. */
