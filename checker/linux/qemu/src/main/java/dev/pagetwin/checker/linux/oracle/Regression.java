@@ -176,7 +176,7 @@ public final class Regression {
         if (Compatibility.isShortRead(call, mismatch)) {
             return "short read of pagemap";
         }
-        if (Compatibility.dropsRefusal(call, mismatch)) {
+        if (Compatibility.newlyAcceptsTaggedAddress(call, mismatch)) {
             return "dropped refusal of a tagged address in " + call.type().text();
         }
         return switch (mismatch.kind()) {

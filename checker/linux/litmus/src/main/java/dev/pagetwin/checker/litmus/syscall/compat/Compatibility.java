@@ -87,7 +87,7 @@ public final class Compatibility {
             if (difference == null) {
                 continue;
             }
-            if (dropsRefusal(call, difference)) {
+            if (newlyAcceptsTaggedAddress(call, difference)) {
                 String refusal =
                         difference.kind() == Kind.WRONG_RESULT ? " with " + Errno.text(baseValue(difference)) : "";
                 return new Violation(difference, "accepts a tagged address, which the base refuses" + refusal)
@@ -119,7 +119,7 @@ public final class Compatibility {
     }
 
     /** Whether the patched kernel has accepted a tagged address that the base has refused. */
-    public static boolean dropsRefusal(Call call, Mismatch difference) {
+    public static boolean newlyAcceptsTaggedAddress(Call call, Mismatch difference) {
         if (!call.tagsAddress()) {
             return false;
         }

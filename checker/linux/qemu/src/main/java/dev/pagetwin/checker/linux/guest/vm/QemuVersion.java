@@ -11,7 +11,7 @@ public record QemuVersion(int major, int minor) {
     }
 
     /** Returns whether runs on two CPUs repeat. From 10.2 on, QEMU's RCU thread can end a CPU's turn by host time. */
-    public boolean repeatsTwoCpus() {
+    public boolean isDeterministicOnTwoCpus() {
         return !atLeast(10, 2);
     }
 

@@ -201,7 +201,7 @@ public record VmConfig(
     @Override
     public @Nullable String whyOnlyOneCpu() {
         QemuVersion qemu = host.qemuVersion();
-        if (qemu.repeatsTwoCpus()) {
+        if (qemu.isDeterministicOnTwoCpus()) {
             return null;
         }
         // In the report, "they" are the runs on two CPUs.
