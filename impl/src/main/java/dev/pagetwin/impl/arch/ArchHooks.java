@@ -19,6 +19,10 @@ import org.apiguardian.api.API;
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public interface ArchHooks extends DesignHooks {
+    // @Guarantee.By marks a method whose code keeps a promise, such as "does nothing", that lets bulk operations skip
+    // calls of it. An override without the annotation withdraws the promise and is always called. So a design may
+    // ignore these annotations.
+
     /** Supplies the kernel services. Called once, before any other hook. */
     void attach(ArchEnv env);
 
@@ -68,7 +72,10 @@ public interface ArchHooks extends DesignHooks {
         return false;
     }
 
-    /** Whether {@link #unmapOne} has something to save for this PTE, so that saving can fail. */
+    /**
+     * Whether {@link #unmapOne} has something to save for this PTE, so that saving can fail. Asked only if
+     * {@link #savesAtUnmap} is true.
+     */
     default boolean savesForPte(long oldPte, @PfnNo int pfn) {
         return true;
     }
@@ -150,8 +157,8 @@ public interface ArchHooks extends DesignHooks {
 
     /**
      * Not in Linux. Called from {@code swap_read_folio}, with or without swap cache bypass, so that saved tags can be
-     * fetched into memory. Precedes every {@link #swapRestore} of a page without {@code PG_mte_tagged}. Under the folio
-     * lock; may sleep.
+     * fetched into memory. A design may rely on this order: if {@link #swapRestore} gets a page without
+     * {@code PG_mte_tagged}, this hook was called for the slot before. Under the folio lock; may sleep.
      */
     @Guarantee.By(Guarantee.READ_ONLY_RESTORES)
     default void swapSlotRead(@SlotNo int slot) {}
@@ -194,7 +201,7 @@ public interface ArchHooks extends DesignHooks {
 
     /**
      * {@code copy_highpage}, from {@code folio_mc_copy}: copies the tags, after the data. Both pages are held.
-     * Migration may copy to the same page twice, which is tagged the second time.
+     * A migration that retries copies again, so {@code to} may already have {@code PG_mte_tagged} from the first copy.
      */
     default void copyHighpage(@PfnNo int to, @PfnNo int from) {}
 
@@ -216,9 +223,9 @@ public interface ArchHooks extends DesignHooks {
     default void setPte(int mm, @VpnNo int va, long newPte) {}
 
     /**
-     * The first half of tag initialisation, from {@code change_pte_range}: takes {@code PG_mte_lock} and zeroes the
-     * tags. {@link #setPte} then sets {@code PG_mte_tagged}. Under the page table lock but not the folio lock, so it
-     * can race with another address space, which may have tagged the page by now.
+     * Begins tag initialisation, from {@code change_pte_range}: takes {@code PG_mte_lock} and zeroes the tags. Core mm
+     * later calls {@link #setPte}, which completes it by setting {@code PG_mte_tagged}. Under the page table lock but
+     * not the folio lock, so it can race with another address space, which may have tagged the page by now.
      */
     default void clearTags(@PfnNo int pfn) {}
 

@@ -19,8 +19,9 @@ import java.util.Set;
  * </ul>
  *
  * <p>Each public method is an atomic step, and they follow in any order. {@code require} and {@code required} are
- * guards: unless the condition holds, or the value exists, the step does not happen at all. Left out: the young bit,
- * which is kept just like the dirty bit; lockless readers; accesses through a stale TLB entry; and CPUs with BBML3.
+ * guards: unless the condition holds, or the value exists, the step does not happen at all, even if it has already
+ * made changes: the search runs it on a copy of the state, and then drops the copy. Left out: the young bit, which is
+ * kept just like the dirty bit; lockless readers; accesses through a stale TLB entry; and CPUs with BBML3.
  *
  * @param addresses the virtual pages of all address spaces. This never changes
  * @param ptes the valid PTEs
@@ -68,6 +69,7 @@ public record ContpteBlocks(
 
         /** Two entries of a folded block may be copies of different PTEs, so only their physical block must agree. */
         boolean conflictsWith(TlbEntry other) {
+            // Not symmetric: this entry must cover the other's address. noTlbConflict tries each pair in both orders.
             boolean mapsAlike = cont ? page.block() == other.page().block() : page.equals(other.page());
             return covers(other.address()) && (cont != other.cont() || !mapsAlike);
         }
@@ -170,7 +172,7 @@ public record ContpteBlocks(
             Page page = heldAt(member).page();
             require(page.block() == sample.page().block() && page.index() == member.index()); // aligned
             require(heldAt(member).prot() == sample.prot()); // uniform
-            require(page.folio() == sample.page().folio()); // one folio: see clean()
+            require(page.folio() == sample.page().folio()); // one folio, or clean() could lose a dirty bit
             held.put(member, heldAt(member).withCont(true));
             install(member);
         }
@@ -190,8 +192,8 @@ public record ContpteBlocks(
         int folio = pteAt(address).page().folio();
         for (Address member : foldedWith(address)) {
             Pte pte = pteAt(member);
-            boolean stillMatters = pte.written() && pte.page().folio() != folio; // only this folio is given up
-            ptes.put(member, pte.withDirty(false).withWritten(stillMatters));
+            boolean hasDataToKeep = pte.written() && pte.page().folio() != folio; // only this folio's data may be lost
+            ptes.put(member, pte.withDirty(false).withWritten(hasDataToKeep));
         }
     }
 

@@ -62,21 +62,21 @@ final class Tlb {
 
     void apply(MmuEvent event) {
         if (event instanceof Stored store) {
-            store(store);
+            applyStore(store);
         } else if (event instanceof Invalidated tlbi) { // a TLBI instruction
             staleByAsid.values().forEach(space -> space.invalidate(tlbi));
-            // A kernel that flushes the address is not tearing its address space down, so the violation counts.
+            // Report the suspected violations at the flushed address: a teardown would not flush by address.
             suspects.confirm(
                     tlbi.asid(), breach -> tlbi.flushesByAddress(breach.store().entry()));
         } else if (event instanceof Barrier dsb) { // a DSB, which may complete a flush
-            retire(dsb, stale -> stale.applyBarrier(dsb));
+            updateAndRetire(dsb, stale -> stale.applyBarrier(dsb));
         } else if (event instanceof Filled fill) { // a frame gets new content
             checkReuse(fill, fill.frame(), /* frames= */ 1);
         } else if (event instanceof MmuEvent.Recycled pages) { // frames are freed or allocated
             checkReuse(pages, pages.frame(), pages.frames());
         } else if (event instanceof MmuEvent.Revoking call) { // a call such as munmap begins
             revokingCalls.begin(call, this::staleIn);
-        } else if (event instanceof MmuEvent.Placeholder change) {
+        } else if (event instanceof MmuEvent.Placeholder change) { // a swap or migration entry is set or cleared
             changePlaceholder(change);
         } else if (event instanceof Returned returned) { // a thread returns to user space
             revokingCalls.end(returned, this::staleIn);
@@ -89,30 +89,31 @@ final class Tlb {
     }
 
     /** Records the old entry as stale, and checks the new entry against the stale translations near it. */
-    private void store(Stored store) {
-        Descriptor was = store.was(); // null if the entry was invalid
-        Descriptor now = store.now(); // null if the entry becomes invalid
-        dirtyBits.check(store);
+    private void applyStore(Stored newStore) {
+        Descriptor was = newStore.was(); // null if the entry was invalid
+        Descriptor now = newStore.now(); // null if the entry becomes invalid
+        dirtyBits.check(newStore);
         if (was != null && !isHarmlessInTlb(was, now)) {
             staleByAsid
-                    .computeIfAbsent(store.entry().asid(), unused -> new StaleTranslations())
-                    .add(new StaleTranslation(store, was));
-            threadsOwingFlush.add(store.thread());
+                    .computeIfAbsent(newStore.entry().asid(), unused -> new StaleTranslations())
+                    .add(new StaleTranslation(newStore, was));
+            threadsOwingFlush.add(newStore.thread());
         }
         if (now != null) {
-            List<StaleTranslation> near = staleNear(store.entry()); // those that may overlap the entry
+            List<StaleTranslation> near = staleNear(newStore.entry()); // those that may overlap the entry
             for (StaleTranslation stale : near) {
-                boolean isEarlierValueOfEntry =
-                        stale.store != store && stale.store.entry().equals(store.entry());
-                if (!stale.restored && isEarlierValueOfEntry) {
-                    noteNewEntry(stale, store, now);
+                // stale.store is the store that made the translation stale. Skip the translation that was added above.
+                boolean isFromEarlierStore = stale.store != newStore;
+                if (!stale.restored && isFromEarlierStore && stale.store.entry().equals(newStore.entry())) {
+                    noteNewEntry(stale, newStore, now);
                 }
             }
-            // Record that this store has put the rule to the test. noteNewEntry reports the rule's violations.
+            // countReached only counts, for coverage, that a rule applied. noteNewEntry reports this rule's violations.
             if (was == null && now.contiguous()) {
                 checks.countReached(MmuRule.BLOCK_FLUSHED_BEFORE_SET);
             }
-            checks.expect(MmuRule.BREAK_BEFORE_MAKE, findConflict(near, store, now)); // null means no violation
+            // expect counts in the same way, and also reports the violation unless it is null.
+            checks.expect(MmuRule.BREAK_BEFORE_MAKE, findConflict(near, newStore, now));
         }
     }
 
@@ -131,17 +132,18 @@ final class Tlb {
     }
 
     /** Updates a stale translation whose page table entry gets a valid descriptor again. */
-    private void noteNewEntry(StaleTranslation stale, Stored store, Descriptor now) {
+    private void noteNewEntry(StaleTranslation stale, Stored newStore, Descriptor now) {
         // Whether the thread has cleared a contiguous block, and now sets it again without a flush in between.
-        boolean setAgain = stale.isSetAgainBy(store.thread(), now);
-        // The exemption accepts that. The old translation then stays stale until the flush, whatever is stored later,
-        // so stale.setAgain records the latest store instead of marking the translation as restored.
-        if ((setAgain && checks.exempts(Exemption.LATE_BLOCK_FLUSH)) || stale.setAgain != null) {
-            stale.setAgain = store;
+        boolean skipsBlockFlush = stale.isSetAgainBy(newStore.thread(), now);
+        // The exemption accepts that. The old translation then stays stale until the flush, whatever is stored later.
+        // From then on, stale.setAgain holds the latest store to the entry.
+        boolean wasExemptedBefore = stale.setAgain != null;
+        if ((skipsBlockFlush && checks.exempts(Exemption.LATE_BLOCK_FLUSH)) || wasExemptedBefore) {
+            stale.setAgain = newStore;
             return;
         }
-        if (setAgain) {
-            checks.add(stale.breach(MmuRule.BLOCK_FLUSHED_BEFORE_SET, store));
+        if (skipsBlockFlush) {
+            checks.add(stale.breach(MmuRule.BLOCK_FLUSHED_BEFORE_SET, newStore));
         }
         stale.restored = isHarmlessInTlb(stale.held, now);
     }
@@ -168,12 +170,13 @@ final class Tlb {
             if (stale.restored || !stale.conflictsWith(store.entry(), installed)) {
                 continue;
             }
-            boolean cpuAllowsIt =
-                    bbmLevel >= Cpu.BBM_WITHOUT_ABORTS && stale.differsOnlyInSize(store.entry(), installed);
-            if (!cpuAllowsIt
-                    && !(stale.allowsDeferredFlush(store, installed) && checks.exempts(Exemption.DEFERRED_FLUSH))) {
-                return stale.breach(MmuRule.BREAK_BEFORE_MAKE, store);
+            if (bbmLevel >= Cpu.BBM_WITHOUT_ABORTS && stale.differsOnlyInSize(store.entry(), installed)) {
+                continue; // this CPU allows a change of size without a break
             }
+            if (stale.allowsDeferredFlush(store, installed) && checks.exempts(Exemption.DEFERRED_FLUSH)) {
+                continue; // another thread has cleared the PTE and will flush later, which Linux does on purpose
+            }
+            return stale.breach(MmuRule.BREAK_BEFORE_MAKE, store);
         }
         return null;
     }
@@ -197,13 +200,13 @@ final class Tlb {
 
     /** Reports and retires the stale translations whose flush was due before this return to user space. */
     private void leaveKernel(Returned returned) {
-        // The address space runs again, so it was not being torn down, and all its suspected violations count.
+        // The address space runs again, so it was not being torn down: report all its suspected violations.
         suspects.confirm(returned.asid(), unused -> true);
         userThreads.add(returned.thread());
         if (threadsOwingFlush.remove(returned.thread())) {
             checks.countReached(MmuRule.NO_STALE_TRANSLATION);
         }
-        retire(returned, stale -> {
+        updateAndRetire(returned, stale -> {
             MmuEvent deadline = missedDeadline(stale, returned);
             if (deadline != null) {
                 checks.add(stale.overdueBreach(deadline));
@@ -213,9 +216,11 @@ final class Tlb {
     }
 
     /**
-     * Returns the event by which the translation had to be flushed, or null if there is still time. A user thread must
-     * flush before it returns. A kernel thread never returns to user space. Its deadline is the first idle moment, when
-     * it must have been asleep, and is checked when a thread of the address space returns.
+     * Returns the event by which the translation had to be flushed, or null if there is still time.
+     *
+     * <p>A user thread must flush before it returns to user space. A kernel thread never returns, and must flush before
+     * it sleeps. It was surely asleep at {@code stale.idle}: the first moment since its store at which no thread could
+     * run, or null if none has come yet. That deadline is checked when a thread of the address space returns.
      */
     private @Nullable MmuEvent missedDeadline(StaleTranslation stale, Returned returned) {
         if (stale.store.thread() == returned.thread()) {
@@ -225,10 +230,13 @@ final class Tlb {
         return stale.store.entry().asid() == returned.asid() && isOfKernelThread ? stale.idle : null;
     }
 
-    /** Forgets the stale translations that pass the test, and the address spaces that then have none. */
-    private void retire(MmuEvent event, Predicate<StaleTranslation> isRetired) {
+    /**
+     * Applies an event to the stale translations, and forgets those that it ends. {@code update} is no pure test: it
+     * may change a translation or report it, and returns whether to forget it. Address spaces with none left go too.
+     */
+    private void updateAndRetire(MmuEvent event, Predicate<StaleTranslation> update) {
         if (!staleByAsid.isEmpty()) {
-            staleByAsid.values().removeIf(space -> space.retire(event, isRetired));
+            staleByAsid.values().removeIf(space -> space.retire(event, update));
         }
     }
 

@@ -36,14 +36,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>In each step, {@code guard} returns null if it can be taken in state {@code m}, and {@code step} returns the
  * result and the next state. States are immutable, and {@code m.file()} is the model's one shmem file. A
  * <em>design</em> is the mechanism that saves the memory tags. The argument {@code tagalloc} makes its allocations fail
- * on purpose.
+ * on purpose. {@code ends = WORK} marks a step that may complete the reclaim of the page; the progress check, which
+ * tests that work in progress can finish, follows such steps.
  */
 public final class Pageout {
     private Pageout() {}
 
     /**
-     * Reclaim isolates and locks a shmem page in the page cache. Locks: folio lock, until putback or a failed
-     * writepage; after a successful one, reclaim keeps it.
+     * Reclaim isolates and locks a shmem page in the page cache. Locks: takes the folio lock. A putback, a drop or a
+     * failed writepage releases the lock. After a successful writepage, the page stays locked in the swap cache.
      */
     @Operation(kernel = "isolate_lru_folios", text = "reclaim isolates {page}")
     public record Isolate(Pfn page) implements Op {
@@ -92,7 +93,8 @@ public final class Pageout {
      * shmem tags are saved here, which may fail with ENOMEM. A pinned page is never written. Locks: folio lock.
      *
      * @param slot the slot to use, or null if none is found
-     * @param tagalloc the failing allocations, if the design saves tags in this step; Linux makes one
+     * @param tagalloc the failing allocations, if the design saves tags in this step. Linux makes one allocation here,
+     *     for the buffer that holds the page's tags
      */
     @Operation(kernel = "shmem_writepage", text = "shmem page {page} goes to slot {slot}")
     public record Writepage(Pfn page, @Nullable SlotId slot, Alloc tagalloc) implements Op, SavesTags {
@@ -122,7 +124,8 @@ public final class Pageout {
         @Override
         public Outcome step(Machine m) {
             Offset off = m.file().offsetOf(page);
-            // A null offset means that a hole was punched meanwhile, so the page has left the file.
+            // ENOSPC means that no swap slot was found. The test of off is only for the nullness checker: a page under
+            // pageout is always in the file, because punching a hole needs the folio lock.
             if (slot == null || off == null) {
                 return Outcome.failed(Errno.ENOSPC, Folios.unlock(m, page));
             }

@@ -28,18 +28,22 @@ final class DesignLocks {
     /** {@link LockOrderWords} has room for ids of 62 bits. */
     private static final long ID_MASK = Long.MAX_VALUE >> 1;
 
+    /** A saved lock order has no source lines. So a message says that its locks were taken "at" this place. */
+    private static final String PLACE_OF_LOADED_LOCKS = "an earlier step";
+
     private final Object design;
     private final List<Class<?>> classes;
     private final JavaLocks locks;
 
-    /** Caches the results of {@link #wholeLock}. */
-    private final Map<Object, Object> synchronizers = new IdentityHashMap<>();
+    /** Maps each read-write lock, read lock and write lock to its synchronizer. A cache for {@link #wholeLock}. */
+    private final Map<Object, Object> synchronizerByLock = new IdentityHashMap<>();
 
     /** @param classes the user's classes, whose constants can be locks too */
-    @SuppressWarnings("nullness:methodref.receiver.bound") // neither is called before a step
+    @SuppressWarnings("nullness:methodref.receiver.bound") // see the comment below
     DesignLocks(Object design, List<Class<?>> classes) {
         this.design = design;
         this.classes = classes;
+        // JavaLocks only stores the two method references. It calls them during steps, when this object is complete.
         this.locks = new JavaLocks(this::describe, this::wholeLock);
     }
 
@@ -48,21 +52,22 @@ final class DesignLocks {
     }
 
     /**
-     * Returns one common object for a read-write lock and its read and write halves, and any other lock unchanged. A
-     * half has no getter for its whole lock. But the lock and both halves refer to the same internal synchronizer,
-     * which this method finds by serialising the object.
+     * Returns the object that identifies a lock. For most locks that is the lock itself. But a read-write lock, its
+     * {@code readLock()} and its {@code writeLock()} are three objects that must count as one lock. All three refer to
+     * the same <em>synchronizer</em>, the JDK's internal object that holds the lock's state, so that is returned. It
+     * has no getter, and is found among the objects that serialising the lock visits.
      */
     private Object wholeLock(Object lock) {
         if (!ReadWriteLockSerializer.covers(lock.getClass())) {
             return lock;
         }
-        return synchronizers.computeIfAbsent(lock, half -> {
+        return synchronizerByLock.computeIfAbsent(lock, unused -> {
             List<Object> parts = new ArrayList<>();
-            JdkInternals.serialize(half, parts::add);
+            JdkInternals.serialize(lock, parts::add);
             return parts.stream()
                     .filter(AbstractOwnableSynchronizer.class::isInstance)
                     .findFirst()
-                    .orElse(half);
+                    .orElse(lock);
         });
     }
 
@@ -96,18 +101,22 @@ final class DesignLocks {
      * to a lock, the orders of that lock are dropped.
      */
     long[] save(long[] words) {
-        Map<Key, String> paths = locks.rules().orders().isEmpty() ? Map.of() : findLockPaths();
+        // locks.rules() records the lock orders seen so far. If there are none, skip the walk over the design's fields.
+        boolean hasLockOrders = !locks.rules().orders().isEmpty();
+        Map<Key, String> paths = hasLockOrders ? findLockPaths() : Map.of();
         return LockOrderWords.append(words, locks.rules(), lock -> {
-            String path = paths.get(lock);
-            return path == null ? null : Long.valueOf(savedId((Key) lock, path));
+            // The rules accept any object as a lock, but JavaLocks gives them only Keys.
+            Key key = (Key) lock;
+            String path = paths.get(key);
+            return path == null ? null : Long.valueOf(savedId(key, path));
         });
     }
 
     /** Loads the lock orders, after the design's fields. */
     void load(long[] words) {
-        synchronizers.clear();
+        synchronizerByLock.clear();
         Map<Long, Key> byId = new HashMap<>();
-        LockOrderWords.load(words, locks.rules(), id -> lockOf(id, byId), "an earlier step");
+        LockOrderWords.load(words, locks.rules(), id -> lockOf(id, byId), PLACE_OF_LOADED_LOCKS);
     }
 
     /**

@@ -15,9 +15,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Presents the {@link ExplorationSettings} of a search to the search engine as a {@link Model}. A state of the
  * search holds the specification's state. If the settings name a design, it also holds the implementation's state.
  * {@link SpecExpander} or {@link PairExpander} computes the successors.
+ *
+ * <p>An <em>operation</em> ({@link Op}) is a transition of the specification, with its arguments. The engine knows it
+ * only by a number, its <em>action</em>. A <em>step</em> is one execution of an operation in a trace.
  */
 public final class PairModel implements Model {
-    /** Cache capacity: a sixteenth of the heap at 32 bytes per state. Older states are evicted. */
+    /** The capacity of {@link #checkedStates}: a sixteenth of the heap, at 32 bytes per state. */
     private static final int MAX_CHECKED_STATES =
             (int) Math.min(1 << 26, Long.highestOneBit(Runtime.getRuntime().maxMemory() / 16 / 32));
 
@@ -25,13 +28,18 @@ public final class PairModel implements Model {
     private final ActionTable actionTable;
     private final List<String> actions;
     private final List<String> counters;
+
+    /**
+     * The states that were checked recently. A step that reaches one of them again saves the comparison of the
+     * implementation with the specification, and the symmetry reduction.
+     */
     private final CheckedStateCache checkedStates;
 
     /**
      * The kinds of id (process, frame, slot) that the design keeps in its own state. Null unless symmetry reduction is
      * on and the design is declared {@code @Symmetric}.
      */
-    private final @Nullable BitSet storedIds;
+    private final @Nullable BitSet storedIdKinds;
 
     /**
      * @throws IllegalArgumentException if the preset has too many operations
@@ -41,7 +49,10 @@ public final class PairModel implements Model {
         this(settings, MAX_CHECKED_STATES);
     }
 
-    /** @param capacity the capacity of the cache of compared states, a power of two; does not affect counts */
+    /**
+     * @param capacity the capacity of {@link #checkedStates}, a power of two. It affects only the speed of the search,
+     *     and not how many states and transitions it finds
+     */
     PairModel(ExplorationSettings settings, int capacity) {
         this.checkedStates = new CheckedStateCache(capacity);
         this.settings = settings;
@@ -49,9 +60,9 @@ public final class PairModel implements Model {
         this.actions = actionTable.names();
         Design design = settings.design();
         if (settings.symmetry() && design != null && design.declaresSymmetry()) {
-            this.storedIds = DeclaredSymmetryCheck.testAndFindStoredIds(settings, design, actionTable);
+            this.storedIdKinds = DeclaredSymmetryCheck.testAndFindStoredIds(settings, design, actionTable);
         } else {
-            this.storedIds = null;
+            this.storedIdKinds = null;
         }
         this.counters = Stream.concat(CoverageCounters.NAMES.stream(), settings.designConditions().stream())
                 .toList();
@@ -86,6 +97,7 @@ public final class PairModel implements Model {
         return Keys.FINGERPRINT;
     }
 
+    /** The size of a queued state in 64-bit words. It is not fixed, because encoded states differ in length. */
     @Override
     public int payloadWords() {
         return VARIABLE;
@@ -102,7 +114,7 @@ public final class PairModel implements Model {
         if (design == null) {
             return new SpecExpander(settings, actionTable, cache);
         }
-        return new PairExpander(settings, actionTable, design, storedIds, cache);
+        return new PairExpander(settings, actionTable, design, storedIdKinds, cache);
     }
 
     /** The operation that an action stands for. */
@@ -110,7 +122,10 @@ public final class PairModel implements Model {
         return actionTable.op(action);
     }
 
-    /** The operations of a trace, with their races and failing allocations. */
+    /**
+     * The steps of a trace, ready for a replay. An action has variants: its operation may run alone, with a race, or
+     * with a failing allocation. The trace does not record which variant was taken, so each step is expanded again.
+     */
     List<Op> steps(ShortestTrace trace) {
         return TraceVariantFinder.stepsOf(trace, newExpander());
     }

@@ -23,8 +23,11 @@ import java.util.function.Function;
  * <ul>
  *   <li>an {@link ActivityRun} makes random whole calls;
  *   <li>a <em>fresh</em> run takes random steps from boot;
- *   <li>a <em>continued</em> run varies the steps of a seeded (deliberately planted) bug or of a {@link PartialFolio};
- *   <li>a <em>sweep</em> is a {@link CleanFolioRun}, which tries a hardware race at each PTE write.
+ *   <li>a <em>continued</em> run follows given steps, those of a seeded (deliberately planted) bug or of a
+ *       {@link PartialFolio}, and then takes random steps. It may first cut the given steps short, or insert random
+ *       steps among them;
+ *   <li>a <em>sweep</em> makes the fixed calls of a {@link CleanFolioRun} on a folio with clean PTEs, and tries a
+ *       hardware race at each PTE write.
  * </ul>
  *
  * <p>The source is chosen in stages, by the run's index. For example, {@link #plan} gives every fifth index to an
@@ -32,14 +35,17 @@ import java.util.function.Function;
  * divides them again. Thread-safe.
  */
 final class ShortRunPlanner {
-    /** One in so many short runs starts from boot. */
-    private static final int FRESH_ONE_IN = 3;
-
-    /** One in so many short runs is an {@link ActivityRun}. */
+    /** Stage 1: of all runs of this planner, one in so many is an {@link ActivityRun}. */
     private static final int ACTIVITY_RUN_ONE_IN = 5;
 
-    /** One in so many runs that continue given steps starts from a {@link PartialFolio}. */
+    /** Stage 2: of the runs that stage 1 leaves, one in so many is a fresh run. */
+    private static final int FRESH_ONE_IN = 3;
+
+    /** Stage 3: of the runs that stage 2 leaves, one in so many continues a {@link PartialFolio}, not a seeded bug. */
     private static final int PARTIAL_FOLIO_ONE_IN = 8;
+
+    /** The step limit of an {@link ActivityRun}. It is a generous safety limit, as each activity takes many steps. */
+    private static final int MAX_ACTIVITY_RUN_STEPS = 2 * MAX_SHORT_STEPS;
 
     private final Design design;
     private final Compare compare;
@@ -92,9 +98,12 @@ final class ShortRunPlanner {
                 .filter(start -> design.skipReason(start.preset().bounds()) == null)
                 .map(start -> new RunStart(start.preset(), start.ops(), variants.apply(start.preset())))
                 .toList();
-        // Only a design with page tables of its own supports several CPU models.
+        // Sweeps test page table code. A design with such code of its own asks to be tested on several CPU models, and
+        // every other design lists only the default CPU.
         boolean hasOwnPageTables = design.cpus().size() > 1;
-        boolean hasSweeps = hasOwnPageTables && !continuedStarts.isEmpty() && compare != Compare.RESULTS;
+        // A search that compares only the results of steps gets no races. A lost dirty bit shows only in the state.
+        boolean checksStates = compare != Compare.RESULTS;
+        boolean hasSweeps = hasOwnPageTables && !continuedStarts.isEmpty() && checksStates;
         this.sweeps = hasSweeps ? CleanFolioRun.all(design.cpus()) : List.of();
         this.activityRunPresets = isFullSearch && design.hasOnlyHooks() ? ActivityRun.presets(design) : List.of();
     }
@@ -122,12 +131,13 @@ final class ShortRunPlanner {
 
     private PlannedRun planActivityRun(long number, long seed) {
         Preset preset = activityRunPresets.get((int) (number % activityRunPresets.size()));
+        // Origin.FRESH covers every run whose steps are newly generated from boot, and so activity runs too.
         return new PlannedRun(
                 PlannedRun.Origin.FRESH,
                 design,
                 compare,
                 preset,
-                2 * MAX_SHORT_STEPS,
+                MAX_ACTIVITY_RUN_STEPS,
                 run -> new ActivityRun(run, RandomNumbers.of(seed)).run());
     }
 
@@ -136,34 +146,41 @@ final class ShortRunPlanner {
         if (continuedStarts.isEmpty()) {
             return runFromStart(PlannedRun.Origin.FRESH, freshStarts, index, seed);
         }
-        long freshRuns = index / FRESH_ONE_IN;
+        // Each group of FRESH_ONE_IN indexes starts with a fresh run. So indexes 0, 3, 6 are the fresh runs 0, 1, 2,
+        // and indexes 1, 2, 4, 5 are the continued runs 0, 1, 2, 3.
+        long group = index / FRESH_ONE_IN;
         if (index % FRESH_ONE_IN == 0) {
-            return runFromStart(PlannedRun.Origin.FRESH, freshStarts, freshRuns, seed);
+            return runFromStart(PlannedRun.Origin.FRESH, freshStarts, /* turn= */ group, seed);
         }
-        // Each group of FRESH_ONE_IN indexes starts with a fresh run. The 1 is the fresh run of the current group.
-        long continuedRuns = index - freshRuns - 1;
-        if (continuedRuns < sweeps.size()) {
-            return sweep(sweeps.get((int) continuedRuns), seed);
-        }
-        if (partialFolios.isEmpty()) {
-            return runFromStart(PlannedRun.Origin.CONTINUED, continuedStarts, continuedRuns, seed);
-        }
-        long partialRuns = continuedRuns / PARTIAL_FOLIO_ONE_IN;
-        if (isLastOfEvery(PARTIAL_FOLIO_ONE_IN, continuedRuns)) {
-            return runFromStart(PlannedRun.Origin.CONTINUED, partialFolios, partialRuns, seed);
-        }
-        return runFromStart(PlannedRun.Origin.CONTINUED, continuedStarts, continuedRuns - partialRuns, seed);
+        long earlierFreshRuns = group + 1;
+        return planContinuedRunOrSweep(index - earlierFreshRuns, seed);
     }
 
-    private PlannedRun sweep(CleanFolioRun calls, long seed) {
-        Preset preset = DesignPresets.withProfileOfDesign(calls.preset(), design);
+    /** Plans a continued run, or the sweep that takes its place. {@code index} runs of these two kinds came before. */
+    private PlannedRun planContinuedRunOrSweep(long index, long seed) {
+        if (index < sweeps.size()) {
+            return planSweep(sweeps.get((int) index), seed);
+        }
+        if (partialFolios.isEmpty()) {
+            return runFromStart(PlannedRun.Origin.CONTINUED, continuedStarts, index, seed);
+        }
+        // Each group of PARTIAL_FOLIO_ONE_IN indexes ends with the turn of a partial folio. Seeded bugs get the rest.
+        long earlierPartialFolioTurns = index / PARTIAL_FOLIO_ONE_IN;
+        if (isLastOfEvery(PARTIAL_FOLIO_ONE_IN, index)) {
+            return runFromStart(PlannedRun.Origin.CONTINUED, partialFolios, earlierPartialFolioTurns, seed);
+        }
+        return runFromStart(PlannedRun.Origin.CONTINUED, continuedStarts, index - earlierPartialFolioTurns, seed);
+    }
+
+    private PlannedRun planSweep(CleanFolioRun sweep, long seed) {
+        Preset preset = DesignPresets.withProfileOfDesign(sweep.preset(), design);
         return new PlannedRun(
                 PlannedRun.Origin.SWEEP,
                 design,
                 compare,
                 preset,
                 MAX_SHORT_STEPS,
-                run -> calls.run(run, new RaceSweep(preset.bounds(), design, compare), RandomNumbers.of(seed)));
+                run -> sweep.run(run, new RaceSweep(preset.bounds(), design, compare), RandomNumbers.of(seed)));
     }
 
     /** Plans a random run from one of the starts. {@code turn} runs have used this list of starts before. */
@@ -188,6 +205,8 @@ final class ShortRunPlanner {
             return random.pick(swapping.isEmpty() ? starts : swapping);
         }
         long position = design.onlyStoresSwapTags() ? turn / 2 : turn;
+        // Neighbours in the list are similar, so jump through it to get variety early. A stride that is a large prime
+        // still reaches every start once in each rotation.
         return starts.get((int) (position * PRIME_STRIDE % starts.size()));
     }
 

@@ -46,8 +46,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class RandomGoals extends KernelGoals {
     /**
-     * A save is assumed to allocate at most this often for each page. {@link #randomAllocationFailure} fails no later
-     * allocation.
+     * A save is assumed to allocate at most this often for each page. So for a folio of one page,
+     * {@link #randomAllocationFailure} picks the first allocation to fail among allocations 1 to 4.
      */
     private static final int ALLOCATIONS_PER_PAGE = 4;
 
@@ -55,8 +55,8 @@ final class RandomGoals extends KernelGoals {
     private final RandomNumbers random;
     private final RandomTagPatterns tagPatterns;
 
-    /** Whether a save of the design may make more allocations than a save of the specification. */
-    private boolean allowsAnyAllocations;
+    /** Whether a save of the design may make more allocations than the same save of the specification. */
+    private boolean designMayAllocateMore;
 
     /** Creates goals that allocate frames and slots from a random position on. */
     RandomGoals(Preset preset, Predicate<Op> allowed, RandomNumbers random) {
@@ -91,9 +91,10 @@ final class RandomGoals extends KernelGoals {
         MmId mm = random.pick(m.mms().keys());
         List<Va> mapped = m.mm(mm).vmas().keys();
         if (mapped.isEmpty() || m.mmapLocked(mm)) {
-            // The process has no memory, or is in a call. A call on large folios takes many steps, so it needs a goal
-            // to finish. Any other call is left in progress, so that other steps can race with it.
-            return m.bounds().order() > 0 ? finishCall(mm) : Goal.REACHED;
+            // The process has no memory, or is in a call. On a machine with large folios a call takes many steps, so it
+            // needs a goal to finish. On other machines it is left in progress, so that other steps can race with it.
+            boolean machineHasLargeFolios = m.bounds().order() > 0;
+            return machineHasLargeFolios ? finishCall(mm) : Goal.REACHED;
         }
         Va va = random.pick(mapped);
         Pfn page = m.mm(mm).page(va);
@@ -280,21 +281,25 @@ final class RandomGoals extends KernelGoals {
             Op op = withoutFailures.next(m);
             // Inject a failure only into a step that saves tags, and only if the specification allows it to fail here.
             if (op instanceof SavesTags save && firstPossible(m, save.withTagalloc(Op.Alloc.FAILS)) != null) {
-                return withFailures(save, failing.get(), m);
+                return injectIfComparable(save, failing.get(), m);
             }
             return op;
         };
     }
 
     /**
-     * Injects the failure into a save. The specification may make so few allocations that it never reaches the failing
-     * one. A design that allocates more would then fail alone. So in that case the failure is injected only if
-     * {@link #allowsAnyAllocations} is set.
+     * Returns the save with the allocation failure, or without it if a correct design could then look wrong.
+     *
+     * <p>For example, allocation 3 is to fail, but the specification makes only one, and succeeds. A design that makes
+     * three would fail. The run accepts that difference only if {@link #designMayAllocateMore} is set.
      */
-    private Op withFailures(SavesTags save, Op.Alloc failing, Machine m) {
-        Op op = save.withTagalloc(failing);
-        boolean mayInject = allowsAnyAllocations || op.step(m).result() instanceof Result.Failed;
-        return mayInject ? op : save.withTagalloc(Op.Alloc.OK);
+    private Op injectIfComparable(SavesTags save, Op.Alloc failing, Machine m) {
+        Op injected = save.withTagalloc(failing);
+        if (designMayAllocateMore) {
+            return injected;
+        }
+        boolean specificationFails = injected.step(m).result() instanceof Result.Failed;
+        return specificationFails ? injected : save.withTagalloc(Op.Alloc.OK);
     }
 
     /**
@@ -304,12 +309,12 @@ final class RandomGoals extends KernelGoals {
     static Op.Alloc randomAllocationFailure(Bounds bounds, RandomNumbers random) {
         int folioPages = 1 << bounds.order();
         int most = Math.min(Op.Alloc.MAX_NTH, ALLOCATIONS_PER_PAGE * folioPages);
-        return new Op.Alloc(random.nextLogUniform(most), random.nextBoolean());
+        return new Op.Alloc(/* nth= */ random.nextLogUniform(most), /* lasting= */ random.nextBoolean());
     }
 
-    /** Adapts the injected failures to how strictly the run compares the design with the specification. */
+    /** Sets {@link #designMayAllocateMore}, which holds if the run lets the design make its own legal choices. */
     RandomGoals adaptFailuresTo(Compare compare) {
-        allowsAnyAllocations = compare.permitsDesignChoices();
+        designMayAllocateMore = compare.permitsDesignChoices();
         return this;
     }
 
@@ -320,6 +325,8 @@ final class RandomGoals extends KernelGoals {
             newOrder = 2 + random.nextInt(order - 2);
         }
         Goal unmapToMigrationEntries = unmapForMigration(head);
+        // An uneven split halves the folio, and then again only the half with the head page, down to the new order.
+        // A busy split would be one that fails, because another task holds a reference.
         boolean uneven = order > 2 && random.oneIn(3);
         return unmapToMigrationEntries
                 .then(goalOfOneStep(new Split(head, /* busy= */ false, newOrder, uneven)))
