@@ -165,7 +165,9 @@ public class SnapshotTest {
     void aTraceIsAFunctionOfItsProgram(int cpus, String parameter, Trace.End end) {
         VmConfig config = stock().withParameters(parameter + " sysctl.vm.panic_on_oom=2")
                 .forSetup(RACE.setup().with(Arg.CPUS, cpus));
-        assumeTrue(cpus == 1 || config.host().qemuVersion().isDeterministicOnTwoCpus(), "two CPUs do not repeat in this QEMU");
+        assumeTrue(
+                cpus == 1 || config.host().qemuVersion().isDeterministicOnTwoCpus(),
+                "two CPUs do not repeat in this QEMU");
         Program race = new Program(RACE.setup().with(Arg.CPUS, cpus), RACE.calls());
         try (Vm vm = QemuBoot.boot(config);
                 Vm booting = new QemuVm(config, QemuBoot.bootAndWarmUp(config), "a test")) {
