@@ -36,13 +36,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class Cleanup {
     private final LiveRun run;
-    private final WholeCalls calls;
+    private final CallsToCompletion calls;
     private final PageReadBack pageReadBack;
     private final TagStorageReuse tagStorageReuse;
 
     public Cleanup(LiveRun run, KernelGoals goals) {
         this.run = run;
-        this.calls = new WholeCalls(run, goals);
+        this.calls = new CallsToCompletion(run, goals);
         this.pageReadBack = new PageReadBack(run, goals, calls);
         this.tagStorageReuse = new TagStorageReuse(run, goals, calls);
     }
@@ -168,7 +168,7 @@ public final class Cleanup {
 
     /** Names the calls, pages and slots that a cleanup would still have to finish or free. */
     public static List<String> leftOver(Machine m) {
-        return WholeCalls.listLeftOver(m);
+        return CallsToCompletion.listLeftOver(m);
     }
 
     // ---- smaller parts of the cleanup, which long random tests also use in the middle of a run

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin.cleanup;
 
-import static dev.pagetwin.checker.model.twin.cleanup.WholeCalls.ONE_PAGE;
+import static dev.pagetwin.checker.model.twin.cleanup.CallsToCompletion.ONE_PAGE;
 
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
@@ -39,9 +39,9 @@ final class PageReadBack {
 
     private final LiveRun run;
     private final KernelGoals goals;
-    private final WholeCalls calls;
+    private final CallsToCompletion calls;
 
-    PageReadBack(LiveRun run, KernelGoals goals, WholeCalls calls) {
+    PageReadBack(LiveRun run, KernelGoals goals, CallsToCompletion calls) {
         this.run = run;
         this.goals = goals;
         this.calls = calls;
@@ -153,7 +153,7 @@ final class PageReadBack {
     }
 
     /**
-     * Undoes what keeps {@link WholeCalls#discardResidentPages} from freeing a frame: pins, mlock, and the page cache.
+     * Undoes what keeps {@link CallsToCompletion#discardResidentPages} from freeing a frame: pins, mlock, and the page cache.
      */
     private void releasePinsMlocksAndPageCache() {
         for (MmId mm : run.machine().mms().keys()) {

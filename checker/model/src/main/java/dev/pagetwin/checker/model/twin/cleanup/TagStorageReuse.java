@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin.cleanup;
 
-import static dev.pagetwin.checker.model.twin.cleanup.WholeCalls.ONE_PAGE;
+import static dev.pagetwin.checker.model.twin.cleanup.CallsToCompletion.ONE_PAGE;
 
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.id.Prot;
@@ -24,9 +24,9 @@ import java.util.function.Predicate;
 final class TagStorageReuse {
     private final LiveRun run;
     private final KernelGoals goals;
-    private final WholeCalls calls;
+    private final CallsToCompletion calls;
 
-    TagStorageReuse(LiveRun run, KernelGoals goals, WholeCalls calls) {
+    TagStorageReuse(LiveRun run, KernelGoals goals, CallsToCompletion calls) {
         this.run = run;
         this.goals = goals;
         this.calls = calls;

@@ -20,14 +20,14 @@ import java.util.List;
  * Makes whole system calls for the {@link Cleanup}. The model splits a call into several steps: this class takes the
  * first step, and then all that follow.
  */
-final class WholeCalls {
+final class CallsToCompletion {
     /** The length of a range that is a single page. */
     static final int ONE_PAGE = 1;
 
     private final LiveRun run;
     private final KernelGoals goals;
 
-    WholeCalls(LiveRun run, KernelGoals goals) {
+    CallsToCompletion(LiveRun run, KernelGoals goals) {
         this.run = run;
         this.goals = goals;
     }
