@@ -133,7 +133,8 @@ public final class DesignColumn implements Column {
         // On a release that the model does not know, the outcomes of all known releases are allowed.
         boolean isKnownRelease = releases().contains(release);
         results.resultOf(testCase).outcomes().forEach((outcome, runs) -> {
-            boolean occursOnRelease = occursOnAllReleases(runs) || runs.release().equals(release);
+            boolean occursOnRelease =
+                    occursOnAllReleases(runs) || runs.release().equals(release);
             if (!isKnownRelease || occursOnRelease) {
                 allowed.add(testCase.anyChoice().renumberedAsInFile(outcome));
             }

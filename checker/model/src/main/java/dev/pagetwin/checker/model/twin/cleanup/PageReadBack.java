@@ -153,7 +153,8 @@ final class PageReadBack {
     }
 
     /**
-     * Undoes what keeps {@link CallsToCompletion#discardResidentPages} from freeing a frame: pins, mlock, and the page cache.
+     * Undoes what keeps {@link CallsToCompletion#discardResidentPages} from freeing a frame: pins, mlock, and the page
+     * cache.
      */
     private void releasePinsMlocksAndPageCache() {
         for (MmId mm : run.machine().mms().keys()) {
