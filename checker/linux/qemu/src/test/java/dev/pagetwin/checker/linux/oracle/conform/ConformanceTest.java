@@ -15,7 +15,9 @@ import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.plan.UsualChoices;
 import dev.pagetwin.checker.litmus.run.ModelLimit;
 import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.model.report.diagram.Arrow;
 import dev.pagetwin.checker.model.report.diagram.DiagramState;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
@@ -57,8 +59,8 @@ class ConformanceTest {
                 Program.parse("setup pages=2; mmap mte=yes; store data=1; " + calls),
                 List.of(),
                 0,
-                /* everyPolicy= */ true,
-                /* recorded= */ true));
+                /* allowsEveryPolicy= */ true,
+                /* recordsArrows= */ true));
         return conformance;
     }
 
@@ -119,7 +121,7 @@ class ConformanceTest {
         KernelWorkload workload = LitmusWorkloads.of("test", "setup order=4\nmmap len=16 mte=yes\nstore data=1")
                 .get(0);
         KernelWorkload start = new KernelWorkload(
-                "test", workload.start(), List.of(), 0, /* everyPolicy= */ false, /* recorded= */ false);
+                "test", workload.start(), List.of(), 0, /* allowsEveryPolicy= */ false, /* recordsArrows= */ false);
         PageSource neverFolds = (unused, calls) -> {
             AbstractPage page = calls.size() == 1 ? AbstractPage.EMPTY : WRITABLE.with(Flag.LARGE, true);
             return List.of(page, page, AbstractPage.EMPTY, AbstractPage.EMPTY);
@@ -236,6 +238,29 @@ class ConformanceTest {
                 .filteredOn(workload -> workload.calls().isEmpty())
                 .extracting(workload -> workload.start().calls().get(1))
                 .containsExactly(Call.parse("exit"));
+    }
+
+    /** The search passes over an undefined call in silence, so a call that is never defined would test nothing. */
+    @Test
+    void eachCallOfAStandardWorkloadIsDefinedAtItsStartOrOneCallLater() {
+        for (KernelWorkload workload : KernelWorkload.standard()) {
+            Memory start = Memory.initial(workload.start().setup());
+            for (Call call : workload.start().calls()) {
+                start = new Step(call).predictVmas(start);
+            }
+            List<Memory> states = new ArrayList<>(List.of(start));
+            for (Call call : workload.calls()) {
+                Memory next = new Step(call).predictVmas(start);
+                if (next != null) {
+                    states.add(next);
+                }
+            }
+            for (Call call : workload.calls()) {
+                assertThat(states)
+                        .as("%s in %s", call, workload.name())
+                        .anyMatch(state -> new Step(call).predictVmas(state) != null);
+            }
+        }
     }
 
     private static Verdict verdictOf(ConformanceReport report) {
