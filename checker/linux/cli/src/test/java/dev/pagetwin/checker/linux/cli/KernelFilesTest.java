@@ -56,6 +56,7 @@ class KernelFilesTest {
 
     private static final String ATOMIC_CLEAR = "ptent = __ptep_get_and_clear(mm, addr, ptep);";
     private static final String PLAIN_CLEAR = "ptent = __ptep_get(ptep); __pte_clear(mm, addr, ptep);";
+    private static final String FLUSH = "__flush_tlb_range(&vma, start_addr, addr, PAGE_SIZE, true, 3);";
 
     @TempDir
     private Path out;
@@ -149,13 +150,20 @@ class KernelFilesTest {
     @Test
     void failureOfTheBaseIsKnownAndWritesNoFile() throws IOException {
         String broken = contpte().replace(ATOMIC_CLEAR, PLAIN_CLEAR);
-        RunResult result = checkSeries(
-                broken,
-                broken.replace(
-                        "__flush_tlb_range(&vma", "if (!system_supports_bbml2_noabort()) __flush_tlb_range(&vma"));
+        String flushTwice = "if (system_supports_bbml2_noabort()) " + FLUSH + " " + FLUSH;
+        RunResult result = checkSeries(broken, broken.replace(FLUSH, flushTwice));
         assertThat(result.tests()).anyMatch(TestResult::isKnownFailure).noneMatch(TestResult::isNewFailure);
         assertThat(result.summary()).contains("contpte_convert ran with and without BBML2_NOABORT");
         assertThat(out).isEmptyDirectory();
+    }
+
+    /** The base loses the dirty bit of a racing store. Without the flush, the TLB also keeps that store's entry. */
+    @Test
+    void patchThatMakesAFailureOfTheBaseWorseFails() throws IOException {
+        String broken = contpte().replace(ATOMIC_CLEAR, PLAIN_CLEAR);
+        RunResult result = checkSeries(broken, broken.replace(FLUSH, "if (!system_supports_bbml2_noabort()) " + FLUSH));
+        assertThat(result.tests())
+                .anyMatch(test -> test.isNewFailure() && test.signature().contains("NoStaleTranslation"));
     }
 
     @Test
