@@ -93,7 +93,7 @@ class Checkout:
         if code := subprocess.run([*self.program, '--version'], stdout=subprocess.DEVNULL).returncode:
             raise BadInput(f'{self.launcher} --version: found exit code {code}, expected 0')
 
-    def run(self, case, series, tree, options, directory, stop):
+    def run(self, case, series, tree, options, directory, stop, fail_fast=True):
         """Returns the measured columns of a row, and pagetwin's output."""
         if self.hash_product() != self.digest:
             raise BadInput(f'{self.root}: found changed sources, expected one version for the whole run')
@@ -106,7 +106,7 @@ class Checkout:
         replay = case.command == 'replay'
         words += self.counterexamples if replay else ['--out', directory, '--sarif', directory / 'sarif']
         flags = [] if case.says else ['--json']
-        if case.command == 'check' and case.form != 'source' and case.expect in ('FAIL', 'CHANGED', ''):
+        if fail_fast and case.command == 'check' and case.form != 'source' and case.expect in ('FAIL', 'CHANGED', ''):
             flags.append('--fail-fast')
         words += [flag for flag in flags if flag not in words]
         with open(stdin) as source, open(directory / 'stdout', 'w') as out, open(directory / 'stderr', 'w') as err:
@@ -118,6 +118,9 @@ class Checkout:
             verdict = 'ERROR'
         ok = verdict != 'ERROR' and case.expect in ('', verdict)
         if ok and not re.search(case.says, ' '.join((errors + output).split())):
+            if '--fail-fast' in flags and ' in the model: ' in reason:
+                # The model has ended the run before the kernel, whose report the pattern describes.
+                return self.run(case, series, tree, options, directory / 'kernel', stop, fail_fast=False)
             ok, reason = False, f'found no "{case.says}" in the output; {reason}'
         build_s = usage.boot_s
         if build_s is None:
