@@ -542,6 +542,7 @@ public final class StoreDesigns {
     }
 
     /** A map by slot. */
+    @SuppressWarnings("this-escape") // subclasses choose the map
     public static class Mapped extends Store {
         final Map<Integer, byte[]> saved = table();
 
