@@ -18,17 +18,26 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Runs {@code gcc -E} on the sources that are in the workspace, and caches the output for {@link HeaderComparison}.
+ * Runs {@code gcc -E} on kernel sources, and caches the output. {@link HeaderComparison} compares the output from
+ * before and after a change to headers, to find the object files that need not be compiled again.
  *
- * <p>The {@link CommonHeaders} would be most of each file's output. They come in a few <em>variants</em>. Each variant
- * is preprocessed only once, which gives its code and the list of its macros. A file that uses the variant is then
- * preprocessed with only those macros in place of the headers, so that its output has only its own part.
+ * <p>Most C files start with the same large set of headers, the {@link CommonHeaders}, which would be most of each
+ * file's output. These headers have a few <em>variants</em>, which differ in their compiler options. So the work has
+ * two steps:
  *
- * @param directory holds {@code KEY.i} and {@code KEY.err} for each run of gcc; an existing output is not made again
- * @param versionKey the key of the sources and the config
+ * <ol>
+ *   <li>{@link #runOnCommonHeaders} preprocesses each variant once, and caches its code and its macro definitions.
+ *   <li>{@link #runOnSources} preprocesses each C file with only those macro definitions in place of the common
+ *       headers. The file's output then lacks the code of the common headers.
+ * </ol>
+ *
+ * @param make runs the shell commands, in make's output directory
+ * @param directory the cache. Each run of gcc has a key, and leaves its output in {@code KEY.i} and its messages in
+ *     {@code KEY.err}. gcc is not run if {@code KEY.i} exists
+ * @param versionKey identifies the kernel sources and the config, and is part of each variant's key
  */
 record Preprocessor(Make make, Path directory, String versionKey) {
-    /** Where gcc writes, in the object directory. Complete files are then moved into the cache. */
+    /** Where gcc writes, relative to make's output directory. Complete files are then moved into the cache. */
     private static final String UNFINISHED = ".preprocessing/";
 
     /** Keeps warnings from failing the run, and gives {@code __COUNTER__} a fixed value. */
@@ -36,7 +45,7 @@ record Preprocessor(Make make, Path directory, String versionKey) {
 
     private static final Pattern WARNING = Pattern.compile("warning: .*");
 
-    /** The output of gcc. The warnings are without their positions. */
+    /** The output of gcc. The file name and line number are stripped from each warning. */
     record PreprocessorOutput(String code, List<String> warnings) {}
 
     private String key(CommonHeaders common) {
@@ -51,18 +60,19 @@ record Preprocessor(Make make, Path directory, String versionKey) {
                 .toList();
     }
 
-    /** Preprocesses the common headers of these objects. */
+    /** Preprocesses the common headers that these commands use. */
     void runOnCommonHeaders(List<CompileCommand> commands) throws IOException {
         List<String> shellCommands = new ArrayList<>();
         for (CommonHeaders common : variants(commands)) {
             String command = common.compiler() + " " + common.includes() + " -x c /dev/null";
             addUnlessCached(shellCommands, command, key(common));
+            // With -dM, gcc prints the macro definitions instead of the code.
             addUnlessCached(shellCommands, command + " -dM", key(common) + ".macros");
         }
         runAndCacheOutputs(shellCommands, "reading the common headers");
     }
 
-    /** Preprocesses the sources of these objects, after {@link #runOnCommonHeaders}. */
+    /** Preprocesses the C file of each command. Call {@link #runOnCommonHeaders} first. */
     void runOnSources(List<CompileCommand> commands) throws IOException {
         List<CompileCommand> uncached = commands.stream()
                 .filter(command -> !Files.exists(cachedOutput(command.key())))
@@ -77,10 +87,12 @@ record Preprocessor(Make make, Path directory, String versionKey) {
             }
         }
         make.runInParallel(precompile, "reading the common headers");
+        // Then preprocess the C files.
         List<String> shellCommands = new ArrayList<>();
         for (CompileCommand command : uncached) {
             CommonHeaders common = command.common();
-            // -dU makes gcc print the macros that the file uses, for ChangedMacros.
+            // If the file uses no common headers, its arguments are the whole command, including the compiler.
+            // -dU makes gcc print the macros that the file uses. ChangedMacros reads that list.
             String compilerWithMacros = common == null
                     ? ""
                     : common.compiler() + " -dU -fpch-preprocess -include " + UNFINISHED + macroHeader(common) + " ";
@@ -110,6 +122,8 @@ record Preprocessor(Make make, Path directory, String versionKey) {
     /**
      * Runs shell commands in parallel, and moves their outputs into the cache. The {@code .err} files are moved first,
      * so that even after an interruption each cached {@code .i} file has its {@code .err} file.
+     *
+     * @param phase the text to show in the progress report
      */
     private void runAndCacheOutputs(List<String> shellCommands, String phase) throws IOException {
         Path unfinishedDirectory = createUnfinishedDirectory();
@@ -133,7 +147,7 @@ record Preprocessor(Make make, Path directory, String versionKey) {
         return directory.resolve(key + ".i");
     }
 
-    /** Deletes the outputs that belong to none of these objects. */
+    /** Deletes all cached outputs, except those for these commands and their common headers. */
     void keepOnly(List<CompileCommand> commands) throws IOException {
         Set<String> keys = new HashSet<>();
         commands.forEach(command -> keys.add(command.key()));
@@ -162,8 +176,9 @@ record Preprocessor(Make make, Path directory, String versionKey) {
         return read(key(common) + ".macros").code();
     }
 
+    /** Reads a cached output. If gcc gave none, throws {@link MustCompile}: the object file cannot be reused. */
     private PreprocessorOutput read(String key) throws MustCompile {
-        // A crash of the host can leave an empty file.
+        // The length is 0 if the file is missing, or if a crash of the host has left it empty.
         if (cachedOutput(key).toFile().length() == 0) {
             throw new MustCompile("the preprocessor fails");
         }

@@ -17,18 +17,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Builds the kernels of one patch series, for {@link KernelBuilder}. A version is the base (the tree without the
- * series) or the tree after one of the patches. To build a version:
+ * Builds the kernels of one patch series, for {@link KernelBuilder}. A <em>version</em> is either the base (the tree
+ * without the series) or the tree after one of the patches. It is given as an {@link Overlay}: the files in which it
+ * differs from the user's tree. All versions are built in one directory of the cache, the <em>workspace</em>. To build
+ * a version:
  *
  * <ol>
- *   <li>{@link KernelJobs} computes its cache key. A kernel that is already cached is returned at once.
- *   <li>{@link SeriesWorkspace} locks the workspace, and activates a suitable set of object files. A patched version
- *       starts from a copy of the base's objects, so the base is built first.
+ *   <li>{@link KernelJobs} describes the build as a {@link KernelJob}, which has the sources, the config and a cache
+ *       key. If the cache has a kernel with that key, the kernel is returned at once.
+ *   <li>{@link SeriesWorkspace} locks the workspace. The workspace keeps several sets of object files, and the set for
+ *       this version is <em>activated</em>, that is, moved to make's output directory. A patched version starts from a
+ *       copy of the base's objects, so the base is built first.
  *   <li>{@link KernelCompiler} compiles what is out of date, and stores the kernel in the cache.
  * </ol>
  */
 final class SeriesBuilds {
-    /** The start of the top Makefile. The groups are the major and minor version. */
+    /** The start of the top Makefile. The groups are the two numbers of the release, such as 6 and 12. */
     private static final Pattern RELEASE = Pattern.compile("(?m)^VERSION *= *(\\d{1,4})\\s+PATCHLEVEL *= *(\\d{1,4})$");
 
     /** The releases before 6.1, which are not supported. */
@@ -49,6 +53,7 @@ final class SeriesBuilds {
         this.progress = progress;
         this.series = series;
         String release = readRelease(tree, series.base());
+        // lease() returns the directory of a cache entry, and protects the entry from eviction.
         workspace = new Workspace(cache, cache.lease(BuildCache.Kind.WORKSPACES, release));
         if (!cache.root().toString().matches(Toolchain.KBUILD_PATH)) {
             throw new BadInput(
@@ -63,10 +68,14 @@ final class SeriesBuilds {
                 tools.compiler() + tools.flags() + tools.kbuildVariables(),
                 tools.version(),
                 tools.run(empty, "ld", "--version").outputOrThrow("the toolchain does not run: "));
-        // List the user's tree as it is on disk. The INDEXES entry remembers the digests of its files between runs.
-        Snapshot disk = new Snapshot(tree, cache.lease(BuildCache.Kind.INDEXES, Digest.of(tree.toString())), progress);
-        // A kernel's cache key also covers the scripts that extract its struct layouts, and the user's config options.
-        // Two lists of options can give the same .config, but different notes or errors.
+        // This directory remembers the digests of the tree's files between runs.
+        Path digestIndex = cache.lease(BuildCache.Kind.INDEXES, Digest.of(tree.toString()));
+        Snapshot disk = new Snapshot(tree, digestIndex, progress);
+        // A kernel's cache key covers its sources and its config, and also:
+        // - the tools;
+        // - the scripts that extract the kernel's struct layouts;
+        // - the config options as the user wrote them. Two lists of options may give the same .config, and yet
+        //   different messages to the user.
         String otherKeyInputs = toolsDigest + LayoutScript.sourceText() + config.user();
         KernelJobs jobs = new KernelJobs(tree, disk, release, series, config, otherKeyInputs);
         seriesWorkspace = new SeriesWorkspace(workspace, jobs, tools, toolsDigest, progress);
@@ -107,28 +116,30 @@ final class SeriesBuilds {
         Path kernel = seriesWorkspace.kernelDirectory(job);
         AtomicInteger compiledFiles = new AtomicInteger();
         seriesWorkspace.runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), lockedDirectory -> {
-            updateBaseAndUseObjects(version);
+            buildBaseIfNeededAndActivate(version);
             compiledFiles.set(compiler.compile(job));
         });
         return CachedKernel.read(kernel, compiledFiles.get());
     }
 
     /**
-     * Compiles the C files below some paths again with full debug information, and links the patched kernel with them.
-     * This happens on a copy of the objects, so that no later kernel is affected.
+     * Returns the patched kernel with full debug information for the C files below {@code paths}. These files are
+     * compiled again, and the kernel is relinked. That happens on a throwaway copy of the objects, so that no later
+     * kernel is affected.
      */
     DebugInfo debugInfo(List<Path> paths) throws IOException {
         Build kernel = build(series.patched());
         KernelJob job = seriesWorkspace.jobFor(series.patched());
         List<String> files = findCFiles(kernel, paths);
-        DebugInfo info =
-                new DebugInfo(kernel, cache.lease(BuildCache.Kind.RESULTS, Digest.of(job.key(), "debug " + files)));
+        Path cacheEntry = cache.lease(BuildCache.Kind.RESULTS, Digest.of(job.key(), "debug " + files));
+        DebugInfo info = new DebugInfo(kernel, cacheEntry);
         seriesWorkspace.runLockedUnlessCached(() -> Files.exists(info.directory()), lockedDirectory -> {
-            updateBaseAndUseObjects(series.patched());
+            buildBaseIfNeededAndActivate(series.patched());
             boolean objectsAreUpToDate = workspace.activeSet().lastBuiltKey().equals(job.key());
             if (!objectsAreUpToDate) {
                 compiler.compile(job);
             }
+            // Switch to a throwaway copy of the objects.
             workspace.useScratch(workspace.activeSet());
             Make make = seriesWorkspace.configure(job, job.filesWithoutPch()).make();
             make.addDebugInfo(files.stream().filter(compiler::hasObject).toList());
@@ -139,9 +150,9 @@ final class SeriesBuilds {
     }
 
     /**
-     * Returns the C files below some paths from which a kernel is built.
+     * Returns the kernel's C files that lie at or below any of these paths.
      *
-     * @throws BadInput if a path has none
+     * @throws BadInput if one of the paths has no such file
      */
     private static List<String> findCFiles(Build kernel, List<Path> paths) throws IOException {
         List<String> files = kernel.inputs().stream()
@@ -161,20 +172,20 @@ final class SeriesBuilds {
      * Activates the objects for a version. A patched version starts from a copy of the base's objects, so the base is
      * built first, unless it is built already or is known not to compile.
      */
-    private void updateBaseAndUseObjects(Overlay version) throws IOException {
+    private void buildBaseIfNeededAndActivate(Overlay version) throws IOException {
         if (!version.equals(series.base()) && !compiler.isBaseBroken() && !seriesWorkspace.hasBaseObjects()) {
             rebuildBase();
         }
         seriesWorkspace.activateObjectsFor(version);
     }
 
-    /** Brings the base's objects up to date, as far as the base compiles. */
+    /** Brings the base's objects up to date. A compile error in the base is ignored. */
     private void rebuildBase() throws IOException {
         try {
             seriesWorkspace.activateObjectsFor(series.base());
             compiler.compile(seriesWorkspace.baseJob());
         } catch (BadInput e) {
-            // The series may fix the error, so its build goes on, unless the user has asked to stop.
+            // The series may fix the error, so go on to build it. checkStop() throws if the user has asked to stop.
             progress.checkStop();
         }
     }

@@ -17,17 +17,23 @@ import java.util.function.BooleanSupplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Prepares a {@link Workspace} for the build of one version of a patch series. A version is the base (the tree without
- * the series) or the tree after one of the patches. Every use of make takes these steps:
+ * Prepares a {@link Workspace}, the directory in which kernels are built, for one version of a patch series. A
+ * <em>version</em> is either the base (the tree without the series) or the tree after one of the patches. It is given
+ * as an {@link Overlay}: the files in which it differs from the user's tree. A {@link KernelJob} describes the build of
+ * one version: its sources, its config and its cache key.
+ *
+ * <p>Every use of make takes these steps:
  *
  * <ol>
  *   <li>{@link #runLockedUnlessCached} takes the workspace's lock.
- *   <li>{@link #activateObjectsFor} activates the set of object files on which make is to work.
+ *   <li>{@link #activateObjectsFor} picks one of the workspace's sets of object files, and makes it the
+ *       <em>active</em> set, on which make works.
  *   <li>{@link #configure} puts the version's sources and config in place.
  * </ol>
  *
- * <p>A series is untrusted, and a build runs its Makefiles, scripts and host programs. So a series works on a copy of
- * the base's objects. Another series may reuse that copy only if its build would run the same code on the host.
+ * <p>A build runs <em>host code</em>: Makefiles, scripts and host programs. A series is untrusted, and by changing host
+ * code it can tamper with any object file. So a series is built on a copy of the base's objects. Another series may
+ * reuse that copy only if it has the same host code.
  */
 final class SeriesWorkspace {
     private final Workspace workspace;
@@ -42,7 +48,7 @@ final class SeriesWorkspace {
     /** The job that builds the base. */
     private final KernelJob base;
 
-    /** A digest of all code that a build of this series may run on the host; see {@link KernelJobs#hostCodeDigest}. */
+    /** A digest of the host code of all versions of this series. */
     private final String hostCodeDigest;
 
     private final Set<String> editedInBase = new TreeSet<>();
@@ -55,9 +61,9 @@ final class SeriesWorkspace {
      *
      * @param make runs make on that version
      * @param notes remarks about the config, to be shown to the user
-     * @param edited the files that have changed since the active objects were last used
-     * @param hasSameBuildRules whether .config is unchanged since that last use and no file was deleted, so that the
-     *     kernel consists of the same objects
+     * @param edited the files that were changed, added or deleted since make last ran on the active objects
+     * @param hasSameBuildRules whether the kernel consists of the same object files as in that last run: .config is
+     *     unchanged, and no file was deleted
      */
     record ConfiguredVersion(Make make, List<String> notes, Set<String> edited, boolean hasSameBuildRules) {}
 
@@ -84,7 +90,7 @@ final class SeriesWorkspace {
         return base;
     }
 
-    /** Returns the files that this run had to update in the base, because the workspace last held another tree. */
+    /** Returns the base's files that {@link #configure} found changed since an earlier run built the base's objects. */
     Set<String> editedInBase() {
         return editedInBase;
     }
@@ -101,7 +107,7 @@ final class SeriesWorkspace {
 
     /**
      * Does some work under the workspace's lock, unless its result is cached. The cache is checked again while waiting
-     * for the lock, since the other build that holds the lock may produce the same result.
+     * for the lock, since the build that holds the lock may produce the same result.
      *
      * @param isCached tells whether the result is in the cache
      * @param work is called with the locked directory
@@ -137,9 +143,9 @@ final class SeriesWorkspace {
 
     /**
      * Activates the set of objects from which a version is built. A patched version gets a copy of the base's objects.
-     *
      * <p>If the version changes a header, make would compile every file that includes the header. To save that time,
-     * {@link HeaderObjects} prepares a set in which the objects that the change cannot affect are marked as up to date.
+     * {@link HeaderObjects} makes a copy of the base's objects, finds the objects that the change cannot affect, and
+     * marks them as up to date. The version then starts from that copy.
      */
     void activateObjectsFor(Overlay version) throws IOException {
         progress.reportPhase("copying objects");
@@ -151,8 +157,9 @@ final class SeriesWorkspace {
                 ? new HeaderObjects(this, jobs, workspace).prepare(baseObjects(), version)
                 : Optional.empty();
         if (adaptedToHeaders.isPresent()) {
-            // Which objects are reused depends on this version's headers, so the set's key must cover them. The
-            // digests of the host code do, because a host program may include any header.
+            // useSeries() keeps the objects of an earlier build only if that build had the same key. Which objects are
+            // marked as up to date depends on this version's headers, so the key must change when a header changes.
+            // digestsOfHostCode() ensures that: every header counts as host code, since a host program may include it.
             String key =
                     Digest.of(hostCodeDigest, jobs.digestsOfHostCode(version).toString());
             workspace.useSeries(adaptedToHeaders.get(), key, jobs.changedFiles(version));
@@ -162,7 +169,8 @@ final class SeriesWorkspace {
     }
 
     /**
-     * Returns the workspace's object set for these tools and the base's config. It may hold the build of an older base.
+     * Returns the workspace's set of objects for the base's tools and config. The objects may be out of date, if they
+     * were last built from other sources.
      */
     ObjectSet baseObjects() {
         return workspace.baseSet(toolsDigest, baseConfigText());
@@ -189,7 +197,8 @@ final class SeriesWorkspace {
         progress.reportPhase("copying sources");
         Set<String> edited = new SourceCopy(workspace, progress).sync(job.sources(), filesWithoutPch);
         if (job == base) {
-            // Another base may have far more or fewer files, so the cache must measure the workspace again.
+            // The base may have far more or fewer files than the tree that was here before. So drop the workspace's
+            // recorded size, and let the cache measure it again.
             workspace.cache().forgetSize(workspace.directory());
             editedInBase.addAll(edited);
         }
@@ -207,8 +216,8 @@ final class SeriesWorkspace {
     }
 
     /**
-     * Checks once that the host has the tools that kbuild needs, and returns the toolchain with these tools added to
-     * its sandbox.
+     * Returns the toolchain, with access to the host tools that kbuild needs added to its sandbox. The first call
+     * checks that these tools are installed.
      */
     private Toolchain checkHostTools() {
         Toolchain checked = hostTools;

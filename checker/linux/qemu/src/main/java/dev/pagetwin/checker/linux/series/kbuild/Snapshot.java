@@ -19,26 +19,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Overlay}, which holds the files that a patch series changes, adds or deletes. The digest of a snapshot is the main
  * part of a kernel's cache key. The user's tree is never written.
  *
- * <p>The constructor makes the snapshot of the tree as it is on disk. {@link #withOverlay} derives the snapshot of each
- * version from it, so all versions share one listing.
+ * <p>The constructor lists the files of the tree on disk, and gives a snapshot with an empty overlay. {@link
+ * #withOverlay} derives the snapshots of all versions from that first snapshot, so the tree is listed only once.
+ *
+ * <p>The listing has a <em>stamp</em> for each file: its inode number, size and ctime. A file whose stamp is unchanged
+ * is taken to have the same contents, and is not hashed again.
  */
 public final class Snapshot {
 
     private final Path tree;
     private final Overlay overlay;
-    /**
-     * The directory that remembers digests between runs. It has the digest of each file, by the file's stamp, and the
-     * digest of each whole version.
-     */
+    /** A directory that remembers digests between runs: those of single files, and those of whole snapshots. */
     private final Path index;
 
     private final TreeListing listing;
     private final TreeDigests digestsOnDisk;
 
-    /**
-     * The snapshot of the tree on disk from which {@link #withOverlay} has derived this snapshot. Null if this snapshot
-     * is itself the snapshot of the tree on disk.
-     */
+    /** The snapshot without an overlay, from which this snapshot was derived. Null in that first snapshot itself. */
     private final @Nullable Snapshot disk;
     /** The cached result of {@link #digestByPath()}. */
     private @Nullable SortedMap<String, String> digestByPath;
@@ -66,7 +63,7 @@ public final class Snapshot {
         this.disk = disk;
     }
 
-    /** Returns the snapshot of the tree on disk plus another overlay. The overlay of this snapshot plays no part. */
+    /** Returns a snapshot of the same tree, with {@code other} in place of this snapshot's overlay. */
     Snapshot withOverlay(Overlay other) {
         Snapshot treeOnDisk = disk == null ? this : disk;
         return new Snapshot(treeOnDisk, other);
@@ -85,7 +82,7 @@ public final class Snapshot {
         return digest;
     }
 
-    /** Returns the digest of each source file, by path; see {@link VersionFiles#digestOfFile}. */
+    /** Returns the digest of each source file, by path. A digest covers the file's type and its contents. */
     SortedMap<String, String> digestByPath() throws IOException {
         if (digestByPath != null) {
             return digestByPath;
@@ -104,9 +101,9 @@ public final class Snapshot {
     }
 
     /**
-     * Returns a file as it was when the snapshot was taken.
+     * Reads a file, and checks that it has not changed since the snapshot was taken.
      *
-     * @throws BadInput if it has changed since
+     * @throws BadInput if it has changed
      */
     Overlay.Entry read(String path) throws IOException {
         Overlay.Entry entry = VersionFiles.read(tree, overlay, path);
@@ -118,7 +115,7 @@ public final class Snapshot {
         return entry;
     }
 
-    /** Whether a file of the tree is known to be untouched since the tree was listed. */
+    /** Whether a file of the tree still has the stamp that it had when the tree was listed. */
     boolean hasListedStamp(String path) {
         return listing.hasListedStamp(path);
     }

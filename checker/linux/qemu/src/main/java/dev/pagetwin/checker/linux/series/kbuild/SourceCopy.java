@@ -23,16 +23,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Keeps a workspace's copy of the kernel sources equal to the version that is being built. The files are real copies,
- * as hard links would let the user's edits into a running build.
+ * Updates the private copy of the kernel sources in a build directory (a {@link Workspace}) to the version that is
+ * about to be built. The files are real copies. With hard links, the user's edits would reach a running build.
  *
- * <p>make decides by modification times, and several {@link ObjectSet}s share this one copy. So each set has a
- * <em>manifest</em> of the sources as its make last saw them, and an unchanged file gets its old time back when the set
- * becomes active again. The copy itself has a further manifest, which describes the files that are on disk now.
+ * <p>A workspace has only one copy of the sources, but several {@link ObjectSet}s, each with the object files of one
+ * build. make works on one set at a time, the <em>active</em> set. make compiles a source again if it is newer than its
+ * object file, so a switch between sets must not make unchanged sources look new. To restore their modification times,
+ * this class keeps two kinds of <em>manifest</em>:
+ *
+ * <ul>
+ *   <li>Each set has a manifest of the sources as they were when make last ran on that set.
+ *   <li>The copy has a manifest of the files that are on disk now.
+ * </ul>
  *
  * <p>A manifest maps each path to a <em>stamp</em>: the file's digest, a mark, a space, and the file's modification
- * time in microseconds. The mark is a plus if the file is compiled without the precompiled header, and otherwise a
- * space. Examples are {@code "DIGEST+ 1700000000000000"} and {@code "DIGEST  1700000000000000"}.
+ * time in microseconds. The mark is a plus if the file is compiled without the precompiled header (PCH), and otherwise
+ * a space. Examples are {@code "DIGEST+ 1700000000000000"} and {@code "DIGEST  1700000000000000"}.
  */
 public record SourceCopy(Workspace workspace, BuildProgress progress) {
     /**
@@ -48,20 +54,20 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
     private static final String WITH_PCH_MARK = " ";
 
     /**
-     * Makes the copy equal to a version. A file that has changed since the active set's last make gets the current
-     * time, so that make rebuilds it. Any other file gets back the modification time that it had in that make.
+     * Makes the copy equal to a snapshot of the sources. A file that has changed since make last ran on the active set
+     * gets the current time, so that make rebuilds it. Any other file gets back the modification time that it had then.
      *
-     * @param filesWithoutPch the C files that get no precompiled header; a file counts as edited if it was added to or
-     * removed from this set since the last make
-     * @return the paths that differ from what the active set last saw
+     * @param filesWithoutPch the C files to compile without the precompiled header. A file also counts as changed if it
+     *     had the precompiled header in the last make and now does not, or the other way round
+     * @return the paths that were changed, added or deleted since that last make
      * @throws BadInput if a path leaves the tree, or names both a file and a directory
      */
     Set<String> sync(Snapshot snapshot, Set<String> filesWithoutPch) throws IOException {
         ObjectSet set = workspace.activeSet();
         Map<String, String> oldStamps = StateFiles.readMap(set.file(State.MANIFEST));
-        // This writes the file BUILT, whose time then serves as the present time. The JVM's clock would not do, because
-        // the file system's clock lags behind it.
         set.markBuildIncomplete();
+        // That call has just written the set's file BUILT, so the file's modification time is the current time. The
+        // JVM's clock is not used, because it runs slightly ahead of the clock that gives the object files their times.
         boolean isNewSet = oldStamps.isEmpty();
         long now = isNewSet
                 ? LONG_AGO
@@ -77,14 +83,14 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
             }
             stamps.put(path, stamp);
         });
-        // The paths that are left over were deleted.
+        // The loop has removed every path of the snapshot from oldStamps, so the remaining files were deleted.
         edited.addAll(oldStamps.keySet());
         StateFiles.writeMap(set.file(State.MANIFEST), stamps);
         updateCopy(snapshot, stamps);
         return edited;
     }
 
-    /** Returns the paths in which a version differs from what a set last saw. */
+    /** Returns the paths that were changed, added or deleted in a snapshot since make last ran on a set. */
     static Set<String> differences(ObjectSet set, Snapshot snapshot) throws IOException {
         Map<String, String> stamps = StateFiles.readMap(set.file(State.MANIFEST));
         Set<String> paths = new HashSet<>();
@@ -101,14 +107,15 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
     /** Writes and deletes files until the copy matches these stamps. */
     private void updateCopy(Snapshot snapshot, Map<String, String> stamps) throws IOException {
         TreeSet<String> outdated = outdatedPaths(snapshot, stamps);
-        // Mark these files as unknown first, so that the next run does not trust them after an interruption. Appending
-        // is enough, since the last entry for a path counts.
+        // First give the outdated files the stamp "unknown", so that the next run rewrites them if this run is
+        // interrupted. A manifest file is a list of PATH\0STAMP\0, in which the last entry for a path counts.
         String unknown = outdated.stream().map(path -> path + "\0unknown\0").collect(Collectors.joining());
         StateFiles.write(manifestOfCopy(), StateFiles.read(manifestOfCopy()) + unknown);
         Files.createDirectories(workspace.source());
-        // In descending order, the files in a directory come before the directory's own path.
+        // Delete the outdated files. In descending order, a/b is deleted before a.
         for (String path : outdated.descendingSet()) {
-            if (workspace.source().resolve(path).toFile().exists() || !stamps.containsKey(path)) {
+            boolean isDroppedFromSources = !stamps.containsKey(path);
+            if (workspace.source().resolve(path).toFile().exists() || isDroppedFromSources) {
                 Directories.delete(resolveInside(path));
             }
         }
@@ -126,7 +133,8 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         Map<String, String> onDisk = StateFiles.readMap(manifestOfCopy());
         TreeSet<String> outdated = new TreeSet<>();
         for (Map.Entry<String, String> file : stamps.entrySet()) {
-            if (!file.getValue().equals(onDisk.remove(file.getKey()))) {
+            String stampOnDisk = onDisk.remove(file.getKey());
+            if (!file.getValue().equals(stampOnDisk)) {
                 requireNoClash(file.getKey(), snapshot.digestByPath());
                 outdated.add(file.getKey());
             }
@@ -137,7 +145,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
     }
 
     /**
-     * Writes the given files, each with the modification time from its stamp. A path that the version lacks is skipped.
+     * Writes the given files, each with the modification time from its stamp. A path without a stamp is skipped.
      */
     private void copyFiles(Set<String> paths, Snapshot snapshot, Map<String, String> stamps) throws IOException {
         Set<Path> createdDirectories = new HashSet<>();
@@ -148,7 +156,8 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
                 continue;
             }
             Path file = workspace.source().resolve(path).normalize();
-            if (createdDirectories.add(Directories.parent(file))) {
+            boolean isFirstInDirectory = createdDirectories.add(Directories.parent(file));
+            if (isFirstInDirectory) {
                 Files.createDirectories(Directories.parent(resolveInside(path)));
             }
             write(file, snapshot.read(path));
@@ -162,9 +171,9 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         return FileTime.from(Long.parseLong(stamp.substring(stamp.lastIndexOf(' ') + 1)), TimeUnit.MICROSECONDS);
     }
 
-    /** Refuses a path that is also a directory of the version, or that lies below one of its files or links. */
+    /** Refuses a path such as {@code a/b} if {@code files} also has a file {@code a/b/c}, or a file {@code a}. */
     private static void requireNoClash(String path, SortedMap<String, String> files) {
-        // First look for files below the path, and then for a file at each directory above it.
+        // The sub-map has the files whose paths start with path + "/". The loop then checks the path's ancestors.
         boolean clashes =
                 !files.subMap(path + "/", path + "/" + Character.MAX_VALUE).isEmpty();
         for (int slash = path.indexOf('/'); slash > 0; slash = path.indexOf('/', slash + 1)) {

@@ -11,14 +11,15 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * A compiler warning.
+ * A compiler warning from a kernel build. {@link #added} finds the warnings that a patch introduces.
  *
- * @param object the first object that gave it, such as {@code mm/memory.o}
+ * @param object the object file whose compilation gave the warning, such as {@code mm/memory.o}. If several gave the
+ *     same warning, this is the first of them
  * @param text gcc's line, such as {@code mm/memory.c:12:6: warning: unused variable 'x' [-Wunused-variable]}
  * @param code the source line that gcc quotes, or empty
  */
 public record Warning(String object, String text, String code) {
-    /** A warning of gcc. The groups are its line, and the source that it quotes on the next line, if any. */
+    /** A warning as gcc prints it. Group 1 is the text. Group 2 is the code in a next line such as "12 | int x;". */
     private static final Pattern PRINTED = Pattern.compile("(?m)^(\\S+: warning: .*)(?:\n *\\d+ \\|(.*))?");
 
     /** The warnings in the compiler's output for an object. */
@@ -37,6 +38,7 @@ public record Warning(String object, String text, String code) {
         return String.join("\t", object, text, code);
     }
 
+    /** Reads a file whose lines were made by {@link #toCacheLine}. */
     static List<Warning> read(Path file) throws IOException {
         return StateFiles.read(file)
                 .lines()
@@ -46,20 +48,25 @@ public record Warning(String object, String text, String code) {
     }
 
     /**
-     * Returns the warnings in {@code after} that are new. A patch moves lines, so positions are ignored: each old
-     * warning cancels one with the same file and message, preferably one that also quotes the same code.
+     * Returns the warnings in {@code after} that are new. Each warning in {@code before} cancels one warning in {@code
+     * after} that has the same file and message. Line and column are ignored, since a patch moves lines.
      */
     static List<Warning> added(List<Warning> before, List<Warning> after) {
         List<Warning> added = new ArrayList<>(after);
         List<Warning> unmatched = new ArrayList<>();
-        Set<String> seen = new HashSet<>();
+        Set<String> seenTexts = new HashSet<>();
+        // First cancel the warnings that also quote the same code. A repeated old warning counts only once.
         for (Warning old : before) {
-            if (seen.add(old.text)
-                    && !removeFirst(
-                            added, warning -> warning.equalsIgnoringPosition(old) && warning.code.equals(old.code))) {
-                unmatched.add(old);
+            boolean isFirstOccurrence = seenTexts.add(old.text);
+            if (isFirstOccurrence) {
+                boolean cancelled = removeFirst(
+                        added, warning -> warning.equalsIgnoringPosition(old) && warning.code.equals(old.code));
+                if (!cancelled) {
+                    unmatched.add(old);
+                }
             }
         }
+        // Each remaining old warning may cancel a warning that quotes other code.
         unmatched.forEach(old -> removeFirst(added, old::equalsIgnoringPosition));
         return added;
     }
@@ -76,6 +83,7 @@ public record Warning(String object, String text, String code) {
 
     /** Returns whether two warnings differ at most in their line and column. */
     private boolean equalsIgnoringPosition(Warning other) {
+        // The pattern matches a position such as ":12:6: ".
         return text.replaceFirst(":[\\d:]+ ", "").equals(other.text.replaceFirst(":[\\d:]+ ", ""));
     }
 }

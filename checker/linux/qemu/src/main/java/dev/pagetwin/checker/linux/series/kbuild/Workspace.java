@@ -17,25 +17,28 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The directory in which the kernels of one Linux release are built. The caller holds its lock.
+ * The directory in which the kernels of one Linux release are built, with and without a patch series. The tree without
+ * the series is called the <em>base</em>. The caller must hold the workspace's lock.
+ *
+ * <p>A workspace keeps several {@link ObjectSet}s, each with the object files of one build. One set at a time is
+ * <em>active</em>: its files are moved to {@code objects/}, so that all sets are built under the same path.
  *
  * <pre>
  * source/      a private copy of the sources (see SourceCopy)
  * objects/     make's output directory, with the objects of the active set
  * active       the name of that set
- * sets/NAME/   the state of each ObjectSet, and its objects while it is not active
+ * sets/NAME/   the bookkeeping files of each set, and its objects while it is not active
  * </pre>
  *
- * <p>An {@link ObjectSet} is the object files of one build. One set at a time is <em>active</em>: it is moved to
- * {@code objects/}, so that all sets are built under the same path. The sets are:
+ * <p>The sets are:
  *
  * <ul>
- *   <li>{@code base-*}, one for each config. The base (the tree without the series) is trusted, so these sets are kept,
- *       even when the base changes. kbuild then recompiles what is out of date.
- *   <li>{@code series}, a copy for the patched kernels. A series can run any command during its build, so it must not
- *       see the other sets.
- *   <li>{@code headers}, a copy of a base for a series that changes headers. In it, {@link HeaderObjects} marks the
- *       objects that the change cannot affect as up to date.
+ *   <li>{@code base-*}, one for each config. The base is trusted, so these sets are kept even when its sources change.
+ *       kbuild then recompiles what is out of date.
+ *   <li>{@code series}, a copy of a base set, in which the patched kernels are built. A series can run any command
+ *       during its build, so it must not see the other sets.
+ *   <li>{@code headers}, a copy of a base set, from which a series starts if it changes headers. {@link HeaderObjects}
+ *       finds the objects that the change cannot affect, and marks them as up to date in this set.
  *   <li>{@code scratch}, for work whose objects are thrown away.
  * </ul>
  */
@@ -57,15 +60,16 @@ record Workspace(BuildCache cache, Path directory) {
     }
 
     /**
-     * The directory in which the script {@code sub-make} records the sub-makes of a build, to replay them; see
-     * {@link Make}.
+     * The directory in which the command of each recursive make is recorded. {@link Make} can then rerun a few of these
+     * commands, and need not walk all Makefiles.
      */
     Path recordedSubMakes() {
         return objects().resolve(".steps");
     }
 
     /**
-     * The lock that every program holds while it writes here. It shows whether a killed run has left writers behind.
+     * The lock that every child process holds while it writes here. If pagetwin is killed, its children may live on,
+     * and the next run uses this lock to wait for them.
      */
     WriterLock writerLock() {
         return new WriterLock(directory.resolve("writers"));
@@ -96,7 +100,7 @@ record Workspace(BuildCache cache, Path directory) {
     }
 
     /**
-     * Returns the set of a base with one config.
+     * Returns the base set for one toolchain and config.
      *
      * @param toolsDigest a digest of the tools that build it
      * @param requestedConfig the options that are requested from Kconfig, one on each line
@@ -118,13 +122,14 @@ record Workspace(BuildCache cache, Path directory) {
     /** Switches to the objects of a base. A new config starts from a copy of the most similar config's objects. */
     void useBase(String toolsDigest, String requestedConfig) throws IOException {
         deactivate();
-        // The base's objects may change now. Clearing the series' host code digest makes useSeries() take a new copy.
+        // The base's objects may change now, which makes the series' copy stale. With an empty LINEAGE (the digest that
+        // useSeries() compares), the next useSeries() takes a new copy.
         namedSet("series").set(State.LINEAGE, "");
         ObjectSet wanted = baseSet(toolsDigest, requestedConfig);
         if (!Files.exists(wanted.directory())) {
             List<ObjectSet> existing = baseSetsNewestFirst();
             Optional<ObjectSet> similar = mostSimilar(existing, toolsDigest, requestedConfig);
-            // If there is no similar set, the source of the copy does not exist, and the new set starts empty.
+            // Without a similar set, copy() gets a source that does not exist. It then copies nothing.
             copy(similar.orElse(wanted), wanted);
             // Delete the oldest sets, so that with the new one there are at most MAX_CONFIGS.
             for (int i = MAX_CONFIGS - 1; i < existing.size(); i++) {
@@ -172,24 +177,32 @@ record Workspace(BuildCache cache, Path directory) {
     }
 
     /**
-     * Switches to the objects of a series. The previous series' objects are reused if that is safe and saves work. It
-     * is safe if both series run the same code on the host, that is, have the same {@code hostCodeDigest}. It saves
-     * work if both change some of the same files. Otherwise the series starts from a new copy of {@code base}.
+     * Switches to the set {@code series}. Normally that set is first replaced by a new copy of {@code base}. But the
+     * objects of the previous series are kept if all of these conditions hold:
      *
-     * @param hostCodeDigest a digest of the code that the series' build may run; see {@link KernelJobs#hostCodeDigest}
+     * <ul>
+     *   <li>Both series run the same code on the host, so neither can tamper with the other's objects.
+     *   <li>Some file is changed by both series, so keeping the objects can save work.
+     *   <li>The kernel comes out the same as from a new copy.
+     * </ul>
+     *
+     * @param base the set to copy: a base set, or the set {@code headers}
+     * @param hostCodeDigest a digest of the Makefiles, scripts and host programs that the series' build may run. The
+     *     set records it as its {@code LINEAGE}
      * @param changed the files in which the series differs from the base
      */
     void useSeries(ObjectSet base, String hostCodeDigest, Set<String> changed) throws IOException {
         deactivate();
         ObjectSet series = namedSet("series");
         List<String> changedBefore = series.get(State.CHANGED).lines().toList();
-        // A kernel must not depend on which series was built before it. Suppose that the base set has reused a.o
-        // although a header changed, and that the previous series changed a.c while this series does not. In the
-        // previous series' objects make would compile a.c again, whereas a new copy would keep the reused a.o.
-        boolean dependsOnHistory = !base.get(State.REUSED).isEmpty() && !changed.containsAll(changedBefore);
+        // If base is the set "headers", REUSED lists the objects that were not recompiled after the change to headers.
+        // Suppose that a.o is one of them, and that only the previous series changed a.c. A new copy would have the old
+        // a.o. But among the previous series' objects, make would recompile a.o, and so might give a different kernel.
+        boolean mayDifferFromNewCopy = !base.get(State.REUSED).isEmpty() && !changed.containsAll(changedBefore);
         boolean runsSameHostCode = series.get(State.LINEAGE).equals(hostCodeDigest);
         boolean sharesFiles = changedBefore.stream().anyMatch(changed::contains);
-        if (!runsSameHostCode || !sharesFiles || dependsOnHistory) {
+        boolean keepsPreviousObjects = runsSameHostCode && sharesFiles && !mayDifferFromNewCopy;
+        if (!keepsPreviousObjects) {
             copy(base, series);
             series.set(State.LINEAGE, hostCodeDigest);
         }
@@ -202,7 +215,7 @@ record Workspace(BuildCache cache, Path directory) {
         useCopy(original, namedSet("scratch"));
     }
 
-    /** Replaces a set by a copy of another, and switches to it. */
+    /** Replaces {@code set} by a copy of {@code original}, and switches to {@code set}. */
     void useCopy(ObjectSet original, ObjectSet set) throws IOException {
         deactivate();
         copy(original, set);
@@ -232,7 +245,7 @@ record Workspace(BuildCache cache, Path directory) {
      */
     private void copy(ObjectSet from, ObjectSet to) throws IOException {
         if (!Files.exists(to.objects())) {
-            // The workspace gains a set, so the cache must measure it again.
+            // The workspace gains a set. Drop its recorded size, so that the cache measures it again.
             cache.forgetSize(directory);
         }
         cache.discard(to.directory());

@@ -9,9 +9,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The search for the patch that introduces a symptom. Patches count from 1, and version {@code n} is the kernel with
- * the first {@code n} of them. The base is good, and the last version is bad. As with {@code git bisect}, a symptom
- * that is introduced twice can be traced to either patch.
+ * The search for the patch of a series that introduces a failure. Patches count from 1, and version {@code n} is the
+ * kernel with the first {@code n} patches. Version 0 is known to be good, and the last version to be bad. As with
+ * {@code git bisect}, if a failure is introduced, fixed and introduced again, the search may find either patch.
  */
 public final class Bisection {
     /** The result of testing one version. */
@@ -25,7 +25,8 @@ public final class Bisection {
      * The patches that are suspected because their lines ran in the failing test. The hint only guides which versions
      * are tested first, and proves nothing.
      *
-     * @param where says where the lines ran, such as {@code in the last call}
+     * @param where a phrase for the report that says in which part of the test the lines ran, such as {@code in the
+     *     last call}
      */
     public record Hint(Set<Integer> patches, String where) {
         public static final Hint NONE = new Hint(Set.of(), "");
@@ -34,7 +35,11 @@ public final class Bisection {
     private final List<Series.Patch> patches;
     private final Hint hint;
     private final Set<Integer> untestable = new HashSet<>();
+
+    /** The highest version that is known to be good. */
     private int lastGood;
+
+    /** The lowest version that is known to be bad. The guilty patch is one of {@code lastGood + 1} to this number. */
     private int firstBad;
 
     /** {@code patches} has at least one element. */
@@ -49,7 +54,7 @@ public final class Bisection {
         return lastGood < version && version < firstBad && !untestable.contains(version);
     }
 
-    /** Records the test of a version that the search {@link #isWorthTesting}. */
+    /** Records the result of testing a version, for which {@link #isWorthTesting} must be true. */
     public void mark(int version, Mark mark) {
         switch (mark) {
             case GOOD -> lastGood = version;
@@ -58,7 +63,7 @@ public final class Bisection {
         }
     }
 
-    /** The hint's patches that no test has cleared, in ascending order. */
+    /** Returns the hint's patches that may still be guilty, in ascending order. */
     public List<Integer> suspects() {
         return hint.patches().stream()
                 .filter(patch -> lastGood < patch && patch <= firstBad)
@@ -67,8 +72,9 @@ public final class Bisection {
     }
 
     /**
-     * Returns the version to test next, or empty if no test can narrow the search. It is the usable version nearest to
-     * the middle suspect or, without suspects, to the middle of the remaining patches.
+     * Returns the version to test next, or empty if no test can narrow the search. The search aims at the median of the
+     * suspects or, if there are none, at the middle of the remaining range. It picks the nearest version that is worth
+     * testing.
      */
     public OptionalInt nextVersionToTest() {
         List<Integer> suspects = suspects();
@@ -82,8 +88,9 @@ public final class Bisection {
     }
 
     /**
-     * Returns the guilty patch if the tests have found it. Otherwise the result names the remaining range and its
-     * suspects.
+     * Returns the guilty patch, with a text for the report. If several patches may still be guilty, the text names
+     * their range and the suspects among them. The patch is then a guess: the first suspect, or else the last of the
+     * range.
      */
     public Culprit culprit() {
         if (firstBad == lastGood + 1) {

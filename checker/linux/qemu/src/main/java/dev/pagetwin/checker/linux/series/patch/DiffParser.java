@@ -25,8 +25,9 @@ final class DiffParser {
             "(old|new|new file|deleted file) mode |(rename|copy) (from|to) |(dis)?similarity index |index ");
 
     /**
-     * A line such as {@code index 1a2b3c4..5d6e7f8}, after which hunks must follow. The pattern excludes git's hashes
-     * of an empty file, in SHA-1 and SHA-256, because creating or deleting an empty file needs no hunk.
+     * A line such as {@code index 1a2b3c4..5d6e7f8}, after which hunks must follow. The pattern does not match if the
+     * line has e69de29 or 473a0f4, git's hashes of an empty file in SHA-1 and SHA-256. Creating or deleting an empty
+     * file needs no hunk.
      */
     private static final Pattern CONTENT_INDEX = Pattern.compile("index (?!.*\\b(e69de29|473a0f4))");
 
@@ -37,7 +38,7 @@ final class DiffParser {
     /** A {@code +++} line whose path has a directory. */
     private static final Pattern PLUS_HEADER_WITH_DIRECTORY = Pattern.compile("\\+\\+\\+ \\S*/");
 
-    /** The heading of an indented comparison with an earlier version, as git format-patch adds it. */
+    /** The heading of an interdiff or a range-diff, which shows the changes since an earlier version of the patch. */
     private static final Pattern COMPARISON_HEADING = Pattern.compile("(Interdiff|Range-diff)( against .*)?:\\s*$");
 
     /**
@@ -48,7 +49,10 @@ final class DiffParser {
     /** A word of a {@code diff --git} line. */
     private static final Pattern WORD = Pattern.compile(QUOTED + "|\\S+");
 
-    /** A file's name in a header. It is quoted, or runs up to a tab and may then hold spaces, or is a single word. */
+    /**
+     * A file's name in a {@code ---} or {@code +++} line. The three alternatives are a quoted name, a name that ends at
+     * a tab and may contain spaces, and a single word.
+     */
     private static final Pattern NAME = Pattern.compile(QUOTED + "|\\S[^\t]*(?=\t)|\\S+");
 
     /**
@@ -92,7 +96,8 @@ final class DiffParser {
             if (lines.current().startsWith("diff --git ")) {
                 readGitHeader();
             } else if (isAtPlusHeader()) {
-                // A "---" line alone may be prose, so it has been skipped. readFile() looks back at it.
+                // A file's diff is recognised by its "+++" line, since a "---" line may be prose. The "---" line was
+                // therefore skipped in the previous round, and readFile() looks back at it.
                 readFile();
             } else if (lines.currentStartsWith(COMPARISON_HEADING)) {
                 skipComparison();
@@ -100,12 +105,14 @@ final class DiffParser {
                 prose.checkAndSkipLine();
             }
         }
-        // A binary patch is applied by git, which gets the whole original text.
+        // GNU patch cannot apply a binary patch. git applies it instead, and gets the whole original text.
         boolean isBinary = prose.hasSeenBinaryPatch();
         return new Diff(isBinary ? original : accepted.toString(), isBinary, paths, prose.possiblyLostChanges(paths));
     }
 
-    /** Removes the indentation of a diff that starts here and is indented as a whole, as GNU patch does. */
+    /**
+     * If an indented diff starts at the current line, removes the indentation from all its lines, as GNU patch does.
+     */
     private void unindent() {
         String header = lines.current().stripLeading();
         String indent = lines.current().substring(0, lines.current().length() - header.length());
@@ -114,7 +121,7 @@ final class DiffParser {
             return;
         }
         if (prose.isInMessage() && lines.anyRemainingStartsWith(PLUS_HEADER_WITH_DIRECTORY)) {
-            // A diff without indentation follows, so this one is only quoted in the commit message.
+            // An unindented diff follows later. So the indented diff is only a quotation in the commit message.
             return;
         }
         lines.removeIndentFromBlock(indent);
@@ -128,7 +135,7 @@ final class DiffParser {
         // The words after "diff" and "--git" are the old and the new path.
         WORD.matcher(lines.current()).results().skip(2).map(MatchResult::group).forEach(this::addPath);
         acceptLine();
-        // Without any metadata, the header can only announce changed contents.
+        // A header without metadata cannot be a rename or a change of mode, so changed contents must follow.
         boolean needsContent = !lines.currentStartsWith(GIT_METADATA);
         while (lines.currentStartsWith(GIT_METADATA)) {
             needsContent |= lines.currentStartsWith(CONTENT_INDEX);
@@ -200,7 +207,7 @@ final class DiffParser {
                 case '-' -> oldLinesLeft--;
                 case '+' -> newLinesLeft--;
                 case '\\' -> {
-                    // The remark on a missing newline belongs to neither side.
+                    // "\ No newline at end of file" counts neither as an old line nor as a new line.
                 }
                 default -> throw lines.unexpected(expected);
             }
@@ -209,8 +216,9 @@ final class DiffParser {
             }
             acceptLine();
         }
-        // Lines are still missing here only if the text has ended. That is allowed if equally many old and new lines
-        // are missing: they may be empty context lines that an editor has cut off, and GNU patch puts them back.
+        // If lines are still missing, the text has ended within the hunk. An editor may have cut off empty context
+        // lines at the end, which GNU patch puts back. A context line counts as both old and new, so the counts must
+        // agree.
         if (oldLinesLeft != newLinesLeft) {
             throw lines.unexpected(expected);
         }

@@ -15,11 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs git in a directory. Input and output are byte-exact, with one character for each byte, and pass through files in
- * the directory {@code scratch}.
+ * Runs git in a directory. git's standard input and output pass through files in the directory {@code scratch}. As
+ * strings, they have one character for each byte (ISO 8859-1), so that no byte is altered.
  */
 record Git(Path directory, Path scratch) {
-    /** The name of the index in the scratch directory. git refreshes this one instead of the user's. */
+    /** The name of a private git index in {@code scratch}. git uses this index, so the user's is never written. */
     static final String INDEX = "index";
 
     /** The standard input of a command that reads none. */
@@ -41,13 +41,15 @@ record Git(Path directory, Path scratch) {
      */
     Subprocess.Result run(String input, String... arguments) throws IOException {
         Files.writeString(scratch.resolve("stdin"), input, ISO_8859_1);
+        // The word "git" is the script's $0, and the arguments follow it.
         List<String> command = new ArrayList<>(List.of("sh", "-c", SCRIPT, "git"));
         command.addAll(List.of(arguments));
         Subprocess.Result result = new Subprocess(command)
                 .inDirectory(directory)
                 .withEnvironment("SCRATCH", scratch.toString())
                 .withEnvironment("GIT_INDEX_FILE", scratch.resolve(INDEX).toString())
-                // Below another repository, git apply would skip every file and succeed.
+                // Keep git from finding a repository in a parent directory. If it found one, git apply would take the
+                // paths as relative to that repository, skip every file, and still report success.
                 .withEnvironment(
                         "GIT_CEILING_DIRECTORIES", Directories.parent(directory).toString())
                 .run(scratch, Duration.ofMinutes(10));
@@ -61,7 +63,8 @@ record Git(Path directory, Path scratch) {
     /**
      * Returns the output of a git command.
      *
-     * @throws BadInput if git fails; the message blames the input called {@code where}
+     * @param where the name of what is being read, such as the user's patch file; the error message starts with it
+     * @throws BadInput if git fails
      */
     String output(String where, String input, String... arguments) throws IOException {
         Subprocess.Result result = run(input, arguments);
@@ -71,13 +74,14 @@ record Git(Path directory, Path scratch) {
         return result.out();
     }
 
+    /** Returns the first of the {@link #errors}. */
     static String error(Subprocess.Result result) {
         return errors(result).get(0);
     }
 
-    /** Returns git's error messages without their prefix, or else the result's one-line summary. */
+    /** Returns git's error messages, without "error:" or "fatal:". If it gave none, returns one line on the failure. */
     static List<String> errors(Subprocess.Result result) {
-        // "error: while searching for:" only introduces the context of a failed hunk, which has an error of its own.
+        // Skip "error: while searching for:". It only quotes a failed hunk, and git reports that hunk in another line.
         List<String> errors = result.err()
                 .lines()
                 .filter(line -> line.matches("(error|fatal): (?!while searching).*"))
@@ -91,7 +95,7 @@ record Git(Path directory, Path scratch) {
         return new String(bytes.getBytes(ISO_8859_1), UTF_8);
     }
 
-    /** Splits the output of {@code -z}. */
+    /** Splits the NUL-separated list that git prints with the option {@code -z}, and decodes its items. */
     static List<String> splitAtNuls(String output) {
         return output.isEmpty() ? List.of() : List.of(decodeUtf8(output).split("\0"));
     }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs GNU patch for a {@link ScratchTree}, and turns its output into errors and notes for the user. */
+/** Applies a diff with GNU patch to a copy of the sources, and turns its output into errors and notes for the user. */
 final class GnuPatch {
     /**
      * A line of GNU patch's output that names the current file. That is either {@code patching file mm/swap.c}, or a
@@ -29,13 +29,17 @@ final class GnuPatch {
     /** GNU patch's line for a failed hunk. The groups are the hunk's number, its line, and any remark. */
     private static final Pattern FAILED = Pattern.compile("Hunk #(\\d+) FAILED at (\\d+)(.*)\\.");
     /**
-     * The lines of GNU patch's output that tell the user nothing more: a hunk that has applied, the count of failed
-     * hunks, a line that starts with a bar, a parenthesis or a dash, and the advice about a missing file. The last
-     * alternative is empty, and matches an empty line.
+     * The lines of GNU patch's output that are not worth showing to the user.
      */
-    private static final Pattern UNINFORMATIVE =
-            Pattern.compile("Hunk #\\d+ succeeded .*|\\d+ out of \\d+ hunks? .*|[|(-].*"
-                    + "|can't find file .*|Perhaps you .*|The text leading .*|");
+    private static final Pattern UNINFORMATIVE = Pattern.compile("Hunk #\\d+ succeeded .*"
+            // The count of failed hunks.
+            + "|\\d+ out of \\d+ hunks? .*"
+            // A line that starts with a bar, a parenthesis or a dash.
+            + "|[|(-].*"
+            // The advice about a missing file.
+            + "|can't find file .*|Perhaps you .*|The text leading .*"
+            // An empty line.
+            + "|");
 
     private GnuPatch() {}
 
@@ -44,6 +48,7 @@ final class GnuPatch {
      *
      * @param copy the directory with the files to patch
      * @param scratch a directory for temporary files
+     * @param notes collects remarks for the user, here the hunks that applied only with fuzz
      */
     static List<String> apply(Diff diff, Path copy, Path scratch, Notes notes) throws IOException {
         if (diff.paths().isEmpty()) {

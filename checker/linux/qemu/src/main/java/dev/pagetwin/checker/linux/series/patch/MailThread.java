@@ -14,11 +14,13 @@ import java.util.stream.IntStream;
 /**
  * Finds the latest version of each patch in one thread of mails, for {@link PatchSelection}.
  *
- * <p>The patches are taken in the order of their dates. Each takes a <em>slot</em> in the series, and replaces the
- * older version in that slot. For example, {@code [PATCH v3 2/5]} takes slot 2, and so replaces {@code [PATCH v2 2/5]}.
+ * <p>An author may post a series several times. Each posting is a <em>revision</em>, which the tags in the subject
+ * identify: RFC, v2, RESEND. This class goes through the patches by date. Each patch takes a <em>slot</em>, its
+ * position in the series, and replaces the older patch in that slot. For example, {@code [PATCH v3 2/5]} takes slot 2,
+ * and so replaces {@code [PATCH v2 2/5]}.
  */
 final class MailThread {
-    /** A patch without a number gets this slot plus its index in the thread, and so comes after all others. */
+    /** A new unnumbered patch gets this slot plus its index in the thread, and so comes after all numbered patches. */
     private static final int FIRST_UNNUMBERED_SLOT = 10_000;
 
     /** The mails of this thread, in the order of the input. */
@@ -30,7 +32,11 @@ final class MailThread {
         this.mails = mails;
     }
 
-    /** Goes through this thread's patches by date, and returns the latest version of each patch. */
+    /**
+     * Goes through this thread's patches by date, and returns the latest version of each patch.
+     *
+     * @param candidates the mails that have a diff to apply, from all threads
+     */
     List<PatchMail> latestVersions(List<PatchMail> candidates) {
         List<PatchMail> withDiff = mails.stream().filter(candidates::contains).toList();
         // A diff in a reply is normally a reviewer's suggestion, and is left out. But if the thread has diffs only in
@@ -43,6 +49,7 @@ final class MailThread {
         while (!pending.isEmpty()) {
             // Take the oldest patch. If it belongs to a numbered series, take the rest of its revision with it.
             SubjectLine first = pending.get(0).subject();
+            // total() is the 5 in "[PATCH 2/5]", and 0 if the subject has no number.
             boolean isSinglePatch = first.total() <= 1;
             if (isSinglePatch) {
                 takeSingle(pending.remove(0));
@@ -58,9 +65,10 @@ final class MailThread {
     }
 
     /**
-     * Adds the numbered patches of one revision. If the revision has every number, or a cover letter, or a new total,
-     * it is a new posting of the whole series, and replaces all earlier patches. Otherwise the author has resent only
-     * some patches, and each of them replaces the earlier patch with the same number.
+     * Adds the numbered patches of one revision. The revision replaces all earlier patches if it is a new posting of
+     * the whole series. Any of these signs shows that: it has all patches from 1/N to N/N, it has a cover letter, or
+     * its N differs from that of the earlier patches. Otherwise the author has resent only some patches, and each of
+     * them replaces the earlier patch with the same number.
      *
      * @param first the subject of the revision's oldest patch
      */
@@ -83,9 +91,10 @@ final class MailThread {
      * Adds a patch that is not part of a numbered series. The first rule that applies decides:
      *
      * <ol>
-     *   <li>It replaces the chosen patch with the same title.
-     *   <li>It replaces the nearest patch of an earlier revision that it replies to, directly or not.
-     *   <li>It replaces all patches of earlier revisions, if there are any, and goes to the end of the series.
+     *   <li>If a chosen patch has the same title, the new patch takes its slot.
+     *   <li>If the new patch replies, directly or not, to chosen patches of earlier revisions, it takes the slot of the
+     *       nearest of them.
+     *   <li>Otherwise all patches of earlier revisions are dropped, and the new patch goes to the end of the series.
      * </ol>
      */
     private void takeSingle(PatchMail patch) {
@@ -98,14 +107,16 @@ final class MailThread {
         chosen.put(slot.orElse(FIRST_UNNUMBERED_SLOT + mails.indexOf(patch)), patch);
     }
 
-    /** Returns the slot of the nearest patch of an earlier revision that a patch replies to, directly or not. */
+    /** Returns the slot that the second rule of {@link #takeSingle} gives, or empty if that rule does not apply. */
     private Optional<Integer> slotOfSupersededAncestor(PatchMail patch) {
+        // repliesFrom() is the distance in the thread: 1 for the mail that the patch replies to, 2 for its parent.
         Optional<PatchMail> nearest = chosen.values().stream()
                 .filter(mail -> supersedes(patch, mail) && patch.hasAncestor(mail))
                 .min(Comparator.comparingInt(patch::repliesFrom));
         return nearest.flatMap(ancestor -> slotOf(ancestor::equals));
     }
 
+    /** Whether {@code patch} is of a later revision than {@code other}: it has a higher v number, or follows an RFC. */
     private static boolean supersedes(PatchMail patch, PatchMail other) {
         return patch.subject().revision().supersedes(other.subject().revision());
     }
@@ -119,8 +130,8 @@ final class MailThread {
     }
 
     /**
-     * Returns the numbers of the series, such as 2/5, for which no patch was chosen. A single patch is no series, and
-     * lacks nothing.
+     * Returns the numbers, such as 2/5, of the series' patches that are missing from the thread. The list is empty if
+     * the thread has only a single patch and not a series.
      */
     List<String> missingNumbers() {
         int total = chosen.values().stream()

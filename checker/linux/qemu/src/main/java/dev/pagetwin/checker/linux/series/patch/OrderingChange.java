@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * A change that a series makes to memory ordering. It concerns a <em>primitive</em>: a barrier, a marked access such as
- * {@code READ_ONCE}, or an acquire or release operation. A primitive counts as changed if its statement is added,
- * deleted or rewritten, or if another statement moves across it.
+ * A change that a patch series makes to the kernel's memory ordering. It concerns a <em>primitive</em>: a barrier, a
+ * marked access such as {@code READ_ONCE}, or an acquire or release operation. A primitive counts as changed if its
+ * statement is added, deleted or rewritten, or if another statement moves across it.
  *
  * <p>Primitives are recognised by name, so the ordering that a lock or a wrapper function implies is not seen.
  *
@@ -29,9 +29,12 @@ public record OrderingChange(String path, String primitive) {
     /** The kernel's ordering macros, such as READ_ONCE, smp_wmb, atomic_read_acquire and rcu_dereference. */
     private static final Pattern MACRO = Pattern.compile(String.join(
             "|",
+            // READ_ONCE, __WRITE_ONCE
             "_*(READ|WRITE)_ONCE(_NOCHECK)?",
+            // mb, smp_wmb, dma_rmb, smp_mb__after_atomic, barrier
             "_*(smp_|dma_|virt_)?[rw]?mb(__\\w+)?|barrier(_data)?",
             "_*smp_(store_mb|acquire__after_ctrl_dep)",
+            // smp_load_acquire, atomic_set_release, cmpxchg_relaxed
             "\\w*(smp_|atomic|xchg|refcount_|_bit)\\w*_(acquire|release|relaxed)",
             "_*(test_and_set_bit_lock|clear_bit_unlock)",
             "rcu_assign_pointer|rcu_dereference(_raw|_check|_bh|_sched)?"));
@@ -51,7 +54,8 @@ public record OrderingChange(String path, String primitive) {
                 if (isCalled && MACRO.matcher(word).matches()) {
                     primitives.add(word);
                 } else if (inlineAssembly || Token.isName(word)) {
-                    // In a string of inline assembly, an escape such as \n separates words.
+                    // Look for instructions. In inline assembly the word may be a string such as "dsb ish\nisb", so
+                    // first replace each escape by a space.
                     INSTRUCTION
                             .matcher(word.replaceAll("\\\\.", " "))
                             .results()
@@ -62,7 +66,7 @@ public record OrderingChange(String path, String primitive) {
         }
     }
 
-    /** The changes in the kernel's C and assembly files, each primitive once for each file. */
+    /** Returns the ordering changes in the C and assembly files outside tools/. A file reports each primitive once. */
     public static List<OrderingChange> findIn(List<Series.FileChange> files) {
         List<OrderingChange> changes = new ArrayList<>();
         for (Series.FileChange file : files) {
@@ -90,9 +94,11 @@ public record OrderingChange(String path, String primitive) {
         return primitives;
     }
 
-    /** The statements of each function and macro, by its name. */
+    /** Returns the statements of each function and macro in a file, by the name of that function or macro. */
     private static Map<String, List<Statement>> statementsByDefinition(SourceFile file) {
         Map<String, List<Statement>> statements = new LinkedHashMap<>();
+        // A Unit is a piece of C source, such as a statement or a macro definition. A structural unit has no code of
+        // its own, like a brace or a label.
         for (Unit unit : file.units()) {
             if (!unit.isStructural()) {
                 String name =
@@ -107,6 +113,7 @@ public record OrderingChange(String path, String primitive) {
 
     /**
      * Returns the added and the deleted statements, and also each statement that another statement has moved across.
+     * For example, if {@code a; smp_wmb(); b;} becomes {@code b; smp_wmb(); a;}, all three statements are returned.
      */
     private static Set<Statement> changedOrCrossed(List<Statement> oldStatements, List<Statement> newStatements) {
         Set<Statement> changed = withUnequalCounts(oldStatements, newStatements);
@@ -116,6 +123,7 @@ public record OrderingChange(String path, String primitive) {
         List<Statement> keptAfter = newStatements.stream()
                 .filter(statement -> !changed.contains(statement))
                 .toList();
+        // The two kept lists have the same statements, but perhaps in a different order.
         for (int i = 0; i < keptBefore.size(); i++) {
             Statement statement = keptBefore.get(i);
             // No statement has moved across this one if it keeps its position, and has the same statements before it.

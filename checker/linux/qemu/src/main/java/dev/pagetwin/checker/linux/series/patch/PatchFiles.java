@@ -19,10 +19,14 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
 /**
- * Reads the mails in a file or a directory that the user has named as a series. A file may be a diff, a mail or an
- * mbox, and may be gzipped. Entries of a directory that are skipped are recorded in the notes.
+ * Reads the mails in a file or a directory that the user has named as a patch series. A file may be a mail, an mbox or
+ * a plain diff, which counts as one mail. A file may also be gzipped.
+ *
+ * @param git splits and decodes the mails
+ * @param notes collects remarks for the user, here the entries of a directory that were skipped
  */
 record PatchFiles(Git git, Notes notes) {
+    /** The name of the file in which quilt lists the patches of a directory, in their order. */
     private static final String QUILT_SERIES = "series";
     private static final List<String> MAILDIR_SUBDIRECTORIES = List.of("cur", "new");
     private static final Pattern HIDDEN_OR_BACKUP = Pattern.compile("\\..*|.*(~|\\.orig|\\.rej)");
@@ -37,8 +41,8 @@ record PatchFiles(Git git, Notes notes) {
     /**
      * Reads a file, a maildir, a quilt series or a directory of patches.
      *
-     * @return groups of mails. {@link PatchSelection} may reorder or replace mails only within a group. A quilt series
-     *     fixes the order, so each of its files is a group; any other input is one group.
+     * @return groups of mails. {@link PatchSelection} later sorts each group and drops its superseded patches. Usually
+     *     all mails are in one group. But the order of a quilt series must stay, so each of its files is its own group.
      */
     List<List<PatchMail>> read(Path path) throws IOException {
         if (Files.isDirectory(path)) {
@@ -46,7 +50,7 @@ record PatchFiles(Git git, Notes notes) {
             return maildir ? List.of(readMaildir(path)) : readDirectory(path);
         }
         List<PatchMail> mails = readMails(path);
-        // The user has named quilt's list of patches, and not its directory.
+        // A file named "series" without a diff is quilt's list of patches. Read the directory that it describes.
         if (path.endsWith(QUILT_SERIES) && mails.stream().noneMatch(PatchMail::hasDiff)) {
             return read(Directories.parent(path));
         }
@@ -129,7 +133,7 @@ record PatchFiles(Git git, Notes notes) {
     }
 
     List<PatchMail> readMails(String name, InputStream in) throws IOException {
-        // readAllBytes() seeks, which a pipe refuses.
+        // in.readAllBytes() may seek, which fails if the input is a pipe. transferTo() only reads.
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         in.transferTo(bytes);
         String text = bytes.toString(ISO_8859_1);

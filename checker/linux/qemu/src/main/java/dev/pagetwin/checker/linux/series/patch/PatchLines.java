@@ -67,7 +67,7 @@ final class PatchLines {
         lines.set(position, line);
     }
 
-    /** Unindents the lines from the current one up to the first that is not blank and lacks this indentation. */
+    /** Removes {@code indent} from the current line and the following lines. Stops at a non-blank line without it. */
     void removeIndentFromBlock(String indent) {
         for (int i = position; i < lines.size() && (line(i).startsWith(indent) || line(i).isBlank()); i++) {
             lines.set(i, line(i).replaceFirst("^" + indent, ""));

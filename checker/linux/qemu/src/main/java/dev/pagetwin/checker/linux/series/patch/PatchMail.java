@@ -18,13 +18,14 @@ import java.util.regex.Pattern;
 
 /**
  * One mail of a series, decoded with {@code git mailsplit} and {@code git mailinfo}. A plain diff is treated as a mail
- * whose subject is its file name. The diff is kept undecoded, with one character for each byte.
+ * whose subject is its file name. The diff's character set is not decoded: its string has one character for each byte.
  *
  * @param id the Message-ID, or empty
  * @param references the ids of the mails above it in its thread; the last is its parent
  * @param baseCommit the commit ID in the mail's {@code base-commit} line, or empty
  * @param diff the text after the commit message
- * @param diffLine the line of the input at which {@code diff} starts; 0 if the mail's encoding hides that
+ * @param diffLine the number of the line in the user's file at which {@code diff} starts; 0 if unknown, as for a mail
+ *     in base64
  */
 record PatchMail(
         SubjectLine subject,
@@ -47,10 +48,16 @@ record PatchMail(
     /** The commit ID in a line such as {@code base-commit: 1a2b3c4}. */
     private static final Pattern BASE_COMMIT = Pattern.compile("(?m)(?<=^base-commit: )[0-9a-f]{7,64}\\b");
 
-    /** Decodes an mbox, a mail or a diff. */
+    /**
+     * Splits the contents of an mbox, a mail or a diff into mails, and decodes them.
+     *
+     * @param name the name of the input's file, for messages
+     */
     static List<PatchMail> split(Git git, String name, String input) throws IOException {
-        // If the first line ends in CRLF, the whole input was converted. Otherwise any CR belongs to a patched file.
-        boolean hasCrlf = input.startsWith("\r", input.indexOf('\n') - 1);
+        // If the first line ends in CRLF, a mailer or an editor has converted all line ends, so convert them back.
+        // Otherwise any CR belongs to a patched file, and must stay.
+        int firstNewline = input.indexOf('\n');
+        boolean hasCrlf = input.startsWith("\r", firstNewline - 1);
         String text = hasCrlf ? input.replace("\r\n", "\n") : input;
         boolean isMail =
                 MAIL_START.matcher(text).lookingAt() && !header(text, "Subject").isEmpty();
@@ -65,6 +72,8 @@ record PatchMail(
                     /* diffLine= */ 1));
         }
         Path directory = Files.createTempDirectory(git.scratch(), "mails");
+        // git writes each mail to a numbered file in the directory. With -b it also accepts a mail without a "From "
+        // line.
         git.output(name, text, "mailsplit", "-b", "--mboxrd", "--keep-cr", "-o" + directory);
         List<PatchMail> mails = new ArrayList<>();
         for (Path file : new TreeSet<>(Directories.filesBelow(directory))) {
@@ -74,7 +83,8 @@ record PatchMail(
     }
 
     /**
-     * Decodes one mail. git prints its main headers, and writes the files {@code message} and {@code diff}.
+     * Decodes one mail with {@code git mailinfo}. That command prints the mail's main headers. It writes the commit
+     * message to the file {@code message}, and the rest to the file {@code diff}.
      *
      * @param name the input's name, for messages
      * @param input the whole input, in which the diff's line number is looked up
@@ -105,18 +115,19 @@ record PatchMail(
 
     /** Returns the text to apply, given the two parts into which git has split a mail. */
     private static String patchText(String message, String diff) {
-        // git leaves an indented diff in the message. It is the patch only if the mail has no other diff.
+        // git does not recognise an indented diff, and leaves it in the message. So if git found no diff, use the
+        // message.
         if (diff.isEmpty()) {
             return message;
         }
-        // In a mail without a "---" separator, git also leaves the first file's diff in the message if its header is
-        // damaged. Keep that part, so that DiffParser sees it.
+        // Without a "---" separator, git ends the message at the first intact file header. If the header of the first
+        // file is damaged, that file's hunks thus land in the message. Keep them, so that DiffParser sees them.
         boolean messageHasPartOfDiff =
                 !diff.startsWith("---\n") && FILE_WITH_HUNK.matcher(message).find();
         return messageHasPartOfDiff ? message + diff : diff;
     }
 
-    /** Returns the number of the line at which a part starts in a text, if it occurs there. */
+    /** Returns the number of the line at which {@code part} starts in {@code text}, from 1; or 0 if it is not there. */
     private static int lineOf(String part, String text) {
         int offset = text.indexOf(part);
         if (offset < 0) {
@@ -131,7 +142,8 @@ record PatchMail(
         int end = mail.indexOf("\n\n");
         // The headers end at the first empty line. Join each header with its indented continuation lines.
         String unfolded = (end < 0 ? mail : mail.substring(0, end)).replaceAll("\n?[ \t]+", " ");
-        // Match the rest of the line after "name:", ignoring case.
+        // Match the rest of the line after "name:". The flags mean: ignore case (i), ^ matches at the start of each
+        // line (m), and only \n ends a line (d).
         return firstMatch(Pattern.compile("(?imd)(?<=^" + name + ":).*"), unfolded)
                 .strip();
     }

@@ -24,19 +24,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * a distribution's. Options are named with their prefix {@code CONFIG_}.
  *
  * @param debug the kernel's debug checks to switch on
- * @param origin the file of {@code --config}, for messages
- * @param user the user's options in order; within a Kconfig choice the last one wins
+ * @param origin the name of the user's file, for messages
+ * @param user the value of each option in that file, in the file's order. The order matters: of several options in one
+ *     Kconfig choice, the last wins
  * @param full whether the user gave a whole .config and not a fragment
  */
 public record ConfigRequest(String origin, Map<String, String> user, boolean full, DebugOptions debug) {
-    /** {@code --config android} selects the fragment that pagetwin ships. For a file, users write {@code ./android}. */
+    /** {@code --config android} selects pagetwin's Android fragment. A file of that name needs {@code ./android}. */
     private static final Path ANDROID = Path.of("android");
 
     private static final Pattern SET = Pattern.compile("CONFIG_\\w+=([\\w-]*|\".*\")");
     private static final Pattern UNSET = Pattern.compile("# CONFIG_\\w+ is not set");
 
     /**
-     * The options that a full config gets besides the required ones: their dependencies, /proc files and swap devices.
+     * A full config gets these options in addition to {@link #required}. They provide what the required options depend
+     * on, the files in /proc, and swap devices.
      */
     private static final List<String> ADDED_TO_FULL_CONFIG = withConfigPrefix(
             "ARM64_PAN MULTIUSER SYSCTL PROC_SYSCTL PROC_PAGE_MONITOR ZSMALLOC ZRAM CRYPTO CRYPTO_LZO BLK_DEV_RAM BLK_DEV_LOOP");
@@ -96,7 +98,10 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
         return values;
     }
 
-    /** Whether a line that sets no option is an error: it is no comment, or has text after "is not set". */
+    /**
+     * Whether a line that sets no option is an error. Only blank lines and comments are allowed. A comment is an error
+     * too if it starts with {@code # CONFIG_NAME is not set} and has more text after that.
+     */
     private static boolean isMalformed(String line) {
         boolean isBlankOrComment = line.isEmpty() || line.startsWith("#");
         return UNSET.matcher(line).lookingAt() || !isBlankOrComment;
@@ -108,7 +113,7 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
         values.put(option, value);
     }
 
-    /** Returns a copy without these of the user's options. */
+    /** Returns a copy in which these options are removed from the user's options. */
     public ConfigRequest without(Set<String> options) {
         Map<String, String> remaining = new LinkedHashMap<>(user);
         options.forEach(remaining::remove);
@@ -127,8 +132,9 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
         return required;
     }
 
-    /** The input for Kconfig, with {@code extra} switched on. */
+    /** Returns the input for Kconfig, in the format of a .config, with the options in {@code extra} switched on. */
     public String text(Collection<String> extra) {
+        // enough() is the text of pagetwin's default config.
         Map<String, String> defaults = parse("default config", KernelConfig.enough());
         Map<String, String> values = full ? adaptFull(defaults) : addFragment(defaults);
         Stream.of(extra, required()).flatMap(Collection::stream).forEach(option -> putLast(values, option, "y"));
@@ -140,9 +146,10 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
 
     /** Adds the user's fragment to the default options in {@code values}, and returns that map. */
     private Map<String, String> addFragment(Map<String, String> values) {
-        // Makes the partition parsers optional, so that allnoconfig drops them.
+        // The config is completed with allnoconfig, which switches off only options that have a prompt. This option
+        // gives the partition parsers a prompt, so that they are left out.
         values.put("CONFIG_PARTITION_ADVANCED", "y");
-        // 39 address bits exist only with 4K pages.
+        // The default config has 39-bit virtual addresses, which exist only with 4K pages.
         if ("y".equals(user.get("CONFIG_ARM64_16K_PAGES")) || "y".equals(user.get("CONFIG_ARM64_64K_PAGES"))) {
             values.remove("CONFIG_ARM64_VA_BITS_39");
             values.put("CONFIG_ARM64_VA_BITS_48", "y");
@@ -152,7 +159,8 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
     }
 
     /**
-     * Makes a distribution's config usable: what the guest needs is built in, and options that name files are dropped.
+     * Returns the user's full config, adapted for pagetwin. A module that the default config needs is built in, because
+     * modules are not built.
      */
     private Map<String, String> adaptFull(Map<String, String> defaults) {
         Map<String, String> values = new LinkedHashMap<>(user);

@@ -11,13 +11,13 @@ import java.util.function.Predicate;
 /**
  * The condition of an {@code #if}, reduced to a boolean formula over config options and macros. For example,
  * {@code defined(CONFIG_A) && !IS_ENABLED(CONFIG_B)} becomes {@code All(A on, B off)}. Any other test, such as a
- * comparison, has an unknown value. Coverage uses formulas to tell why a line was not built.
+ * comparison, has an unknown value. The coverage report uses formulas to explain why a line was not compiled.
  */
 public sealed interface Formula {
-    /** An option or a macro that must be on, or off. */
+    /** True if the option or macro {@code name} is defined (for {@code on}), or undefined (for {@code !on}). */
     record Literal(String name, boolean on) implements Formula {}
 
-    /** A test that no option is known to change: 0, 1, or an expression that is not understood. */
+    /** A value that does not depend on options: false for 0, true for 1, and unknown for an unparsed expression. */
     record Opaque(Truth truth) implements Formula {}
 
     /** A conjunction. */
@@ -29,12 +29,13 @@ public sealed interface Formula {
     /**
      * Parses the tokens of a condition. Negations are pushed down to the literals.
      *
-     * @param expectedValue true to get the formula of the condition itself, false to get the formula of its negation
+     * @param expectedValue true to get the formula of the condition as it is written, false to get its negation
      */
     static Formula parse(List<String> words, boolean expectedValue) {
         if (indexOutsideParentheses(words, "?") >= 0) {
             return new Opaque(Truth.UNKNOWN);
         }
+        // Split at the operator with the lowest precedence.
         for (String operator : List.of("||", "&&")) {
             int operatorIndex = indexOutsideParentheses(words, operator);
             if (operatorIndex >= 0) {
@@ -42,26 +43,33 @@ public sealed interface Formula {
                         parse(words.subList(0, operatorIndex), expectedValue),
                         parse(words.subList(operatorIndex + 1, words.size()), expectedValue));
                 // De Morgan's laws: negating "a || b" gives "!a && !b", and negating "a && b" gives "!a || !b".
-                boolean needsBoth = operator.equals("&&") == expectedValue;
+                boolean needsBoth = expectedValue ? operator.equals("&&") : operator.equals("||");
                 return needsBoth ? new All(sides) : new Any(sides);
             }
         }
         String first = words.isEmpty() ? "" : words.get(0);
-        // Apart from "!", these words leave the value of their operand as it is.
-        if (first.matches("!|if|defined|IS_(ENABLED|BUILTIN|REACHABLE)")) {
-            boolean negates = first.equals("!");
-            return parse(words.subList(1, words.size()), negates ? !expectedValue : expectedValue);
+        if (first.equals("!")) {
+            return parse(words.subList(1, words.size()), !expectedValue);
+        }
+        // These words are skipped: "defined(CONFIG_A)" is read as "(CONFIG_A)".
+        if (first.matches("if|defined|IS_(ENABLED|BUILTIN|REACHABLE)")) {
+            return parse(words.subList(1, words.size()), expectedValue);
         }
         if (first.equals("(") && indexOfClosing(words, 0) == words.size() - 1) {
             return parse(words.subList(1, words.size() - 1), expectedValue);
         }
         if (words.size() == 1 && first.matches("[01]")) {
-            return new Opaque(Truth.of(first.equals("1") == expectedValue));
+            boolean value = first.equals("1");
+            return new Opaque(Truth.of(expectedValue ? value : !value));
         }
-        return words.size() == 1 && Token.isName(first) ? new Literal(first, expectedValue) : new Opaque(Truth.UNKNOWN);
+        boolean isSingleName = words.size() == 1 && Token.isName(first);
+        return isSingleName ? new Literal(first, /* on= */ expectedValue) : new Opaque(Truth.UNKNOWN);
     }
 
-    /** Evaluates this formula under a config with these options on. A macro that is no option is unknown. */
+    /**
+     * Evaluates this formula. A name in {@code options} is on. Any other name is off if it starts with {@code CONFIG_},
+     * and otherwise unknown.
+     */
     default Truth evaluate(Set<String> options) {
         if (this instanceof Opaque opaque) {
             return opaque.truth;
@@ -80,7 +88,9 @@ public sealed interface Formula {
         return conjunction.parts.stream().map(part -> part.evaluate(options)).reduce(Truth.YES, Truth::and);
     }
 
+    /** Returns the index of the first {@code operator} that is not inside parentheses, or -1. */
     private static int indexOutsideParentheses(List<String> words, String operator) {
+        // Each step skips one word, or a whole group in parentheses.
         for (int i = 0; i < words.size(); i = indexOfClosing(words, i) + 1) {
             if (words.get(i).equals(operator)) {
                 return i;
@@ -90,8 +100,8 @@ public sealed interface Formula {
     }
 
     /**
-     * Returns the index of the parenthesis that closes the one at {@code start}; for any other word, {@code
-     * start}.
+     * If the word at {@code start} is an opening parenthesis, returns the index of the matching closing one, or the
+     * number of words if there is none. For any other word, returns {@code start}.
      */
     private static int indexOfClosing(List<String> words, int start) {
         int depth = 0;
@@ -110,7 +120,7 @@ public sealed interface Formula {
 
     /**
      * Returns the config options that would have to be switched on to make this formula true. For a disjunction, the
-     * part that needs the fewest options is chosen. Unknown tests are assumed to hold.
+     * part that needs the fewest options is chosen. An {@link Opaque} test is assumed to hold.
      *
      * @param isOn tells which options are on now
      * @return an empty set if no option is missing; an empty optional if switching options on cannot help, as for
@@ -122,6 +132,7 @@ public sealed interface Formula {
         }
         if (this instanceof Literal literal) {
             if (isOn.test(literal.name)) {
+                // If the formula needs this option off, switching more options on cannot help.
                 return literal.on ? Optional.of(Set.of()) : Optional.empty();
             }
             boolean isMissingOption = literal.on && literal.name.startsWith("CONFIG_");

@@ -10,21 +10,30 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 
 /**
- * A file that make produces, together with the files that describe it. For {@code rmap.o} these are kbuild's
- * {@code .rmap.o.cmd}, and {@code rmap.o.warnings} and {@code rmap.o.names} from our compiler wrapper
- * {@code cached-headers}. A recipe writes the {@code .cmd} file last, so that file shows whether the recipe finished.
+ * A file that make produces, together with the files that describe it. This class tells whether an interrupted build
+ * has left them unfinished. For {@code rmap.o}, the describing files are:
+ *
+ * <ul>
+ *   <li>{@code .rmap.o.cmd}, which kbuild writes. make's recipe for the target writes this file last, so it shows
+ *       whether the recipe finished.
+ *   <li>{@code rmap.o.warnings} and {@code rmap.o.names}, which our compiler wrapper script {@code cached-headers}
+ *       writes.
+ * </ul>
  */
 public record KbuildTarget(Path file) {
     private static final String COMMAND_SUFFIX = ".cmd";
     private static final String WARNINGS_SUFFIX = ".warnings";
     private static final String NAMES_SUFFIX = ".names";
 
-    /** How a complete list of dependencies ends. kbuild's tool fixdep writes it, and its last line is a make rule. */
+    /**
+     * The end of a complete list of dependencies. kbuild's tool fixdep writes that list into the .cmd file, and ends it
+     * with a line such as {@code $(deps_mm/rmap.o):}.
+     */
     private static final String END_OF_DEPENDENCIES = "):\n";
 
     /**
-     * Returns the target that a file belongs to. For example, {@code .rmap.o.cmd} belongs to {@code rmap.o}. Any other
-     * file is a target itself.
+     * Returns the target that a file belongs to. For example, {@code .rmap.o.cmd}, {@code rmap.o.warnings} and {@code
+     * rmap.o} itself all belong to the target {@code rmap.o}.
      */
     public static KbuildTarget owning(Path file) {
         String name = Directories.name(file);
@@ -42,12 +51,12 @@ public record KbuildTarget(Path file) {
         return file.resolveSibling("." + Directories.name(file) + COMMAND_SUFFIX);
     }
 
-    /** The compiler's output, which cached-headers keeps. */
+    /** The file with the warnings that the compiler printed for this target. */
     public Path warningsFile() {
         return file.resolveSibling(Directories.name(file) + WARNINGS_SUFFIX);
     }
 
-    /** A header with the object's own macros, which cached-headers writes and the object depends on. */
+    /** A generated header that defines this object's name macros, such as {@code KBUILD_MODNAME}. */
     public Path namesFile() {
         return file.resolveSibling(Directories.name(file) + NAMES_SUFFIX);
     }
@@ -58,7 +67,8 @@ public record KbuildTarget(Path file) {
     }
 
     /**
-     * Returns whether the recipe has begun to write anything since it last wrote the .cmd file.
+     * Returns whether the target, its warnings file or its names file is newer than the .cmd file. That means that the
+     * recipe has started again, and has not finished.
      *
      * @throws IOException if a file cannot be accessed
      */
@@ -76,7 +86,8 @@ public record KbuildTarget(Path file) {
     }
 
     /**
-     * Returns whether the .cmd file was cut short. make would stop at its syntax, or overlook a changed header.
+     * Returns whether the .cmd file was cut short. Such a file may give make a syntax error. Or it may lack some
+     * dependencies, so that make overlooks a changed header.
      *
      * @throws IOException if a file cannot be accessed
      */
@@ -88,8 +99,9 @@ public record KbuildTarget(Path file) {
         if (!text.endsWith("\n")) {
             return true;
         }
-        // Only kbuild's tool fixdep writes dependencies. It first writes the command and a blank line, then
-        // "source_...".
+        // The file ends with a whole line. Many .cmd files rightly have only a command, but a file from fixdep must
+        // also have the whole list of dependencies. fixdep writes the compiler command (with -MMD), a blank line, a
+        // line "source_...", and then that list.
         boolean endsAfterCompilerCommand = text.endsWith("\n\n") && text.contains("-MMD");
         boolean writtenByFixdep = text.contains("\nsource_") || endsAfterCompilerCommand;
         return writtenByFixdep && !text.contains(END_OF_DEPENDENCIES);
@@ -107,8 +119,8 @@ public record KbuildTarget(Path file) {
     }
 
     /**
-     * Returns whether the object exports symbols, and its .cmd file has no checksums for them. With {@code
-     * CONFIG_MODVERSIONS}, the recipe appends these checksums as its last step.
+     * Returns whether the object exports symbols, but its .cmd file has no checksums for them. With {@code
+     * CONFIG_MODVERSIONS}, that means that the recipe did not finish, since its last step appends these checksums.
      *
      * @throws IOException if a file cannot be accessed
      */
@@ -119,7 +131,7 @@ public record KbuildTarget(Path file) {
     }
 
     /**
-     * Deletes the target and then its records, so that make builds it again.
+     * Deletes the target and then the files that describe it, so that make builds it again.
      *
      * @throws IOException if a file cannot be accessed
      */

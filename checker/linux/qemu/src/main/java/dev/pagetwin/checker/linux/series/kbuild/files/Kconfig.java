@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The names of the options that some Kconfig files define, to tell which of them a series adds. */
+/**
+ * The names of the options that a set of Kconfig files defines. Comparing these names before and after a patch series
+ * shows which options the series adds.
+ */
 public final class Kconfig {
     private final Set<String> boolAndTristateOptions = new TreeSet<>();
     private final Set<String> allOptions = new HashSet<>();
@@ -21,14 +24,16 @@ public final class Kconfig {
     }
 
     /**
-     * Reads only the Kconfig files among some paths, without following their {@code source} lines.
+     * Reads the Kconfig files among {@code paths}, and ignores the other paths. {@code source} lines are not followed.
+     *
+     * @param overlay the files that patches have changed; these are read in place of the files in {@code tree}
      *
      * @throws IOException if a file cannot be accessed
      */
     public static Kconfig read(Path tree, Overlay overlay, Collection<String> paths) throws IOException {
         Kconfig kconfig = new Kconfig();
         for (String path : paths) {
-            // scripts/kconfig has only test data, and other architectures do not matter.
+            // Skip all architectures but arm64, and scripts/kconfig, whose Kconfig files are only test data.
             if (isKconfig(path) && !path.matches("arch/(?!arm64/).*/.*|scripts/kconfig/.*")) {
                 kconfig.parse(VersionFiles.read(tree, overlay, path).text());
             }
@@ -37,7 +42,7 @@ public final class Kconfig {
     }
 
     private void parse(String text) {
-        // The option whose attributes are being read. A choice has a type too, but is no option.
+        // The option whose attributes are being read. Empty in a "choice", whose "bool" line belongs to no option.
         String name = "";
         for (String line : statements(text)) {
             String[] words = line.split(" ", 2);
@@ -53,31 +58,35 @@ public final class Kconfig {
         }
     }
 
-    /** The lines without comments and help texts. */
+    /** Returns the lines of a Kconfig file, without indentation, comments and help texts. */
     private static List<String> statements(String text) {
+        // Join the lines that end in a backslash, and expand tabs.
+        String normalized = text.replace("\\\n", " ").replace("\t", " ".repeat(8));
         List<String> statements = new ArrayList<>();
-        // The indentation of the help text that is being skipped, or 0. The text ends at a line with less.
+        // The indentation of the current help text, or 0 outside a help text. A help text starts after the keyword
+        // "help", and ends before the first line that is indented less than its own first line.
         int helpIndent = 0;
-        boolean helpStarts = false;
-        for (String line :
-                text.replace("\\\n", " ").replace("\t", " ".repeat(8)).split("\n")) {
-            if (!line.isBlank()) {
-                int indent = line.length() - line.stripLeading().length();
-                if (helpStarts) {
-                    helpIndent = indent;
-                } else if (indent < helpIndent) {
-                    helpIndent = 0;
-                }
-                helpStarts = helpIndent == 0 && line.strip().equals("help");
-                if (helpIndent == 0) {
-                    statements.add(line.split("#", 2)[0].strip());
-                }
+        boolean previousLineWasHelp = false;
+        for (String line : normalized.split("\n")) {
+            if (line.isBlank()) {
+                continue;
             }
+            int indent = line.length() - line.stripLeading().length();
+            if (previousLineWasHelp) {
+                helpIndent = indent;
+            } else if (indent < helpIndent) {
+                helpIndent = 0;
+            }
+            boolean isStatement = helpIndent == 0;
+            if (isStatement) {
+                statements.add(line.split("#", 2)[0].strip());
+            }
+            previousLineWasHelp = isStatement && line.strip().equals("help");
         }
         return statements;
     }
 
-    /** Returns the options that these files define, and those of {@code base} do not. */
+    /** Returns the options that are defined here, but not in {@code base}. */
     public Set<String> addedSince(Kconfig base) {
         Set<String> added = new TreeSet<>(allOptions);
         added.removeIf(base.allOptions::contains);

@@ -5,35 +5,43 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * One of a workspace's sets of object files, with a record of what it was built from. Each {@link State} is a
- * small file beside the objects, which no build can see or write.
+ * The object files of one kernel build, with a record of what they were built from. A build directory ({@code
+ * Workspace}) keeps several such sets, of three main kinds:
  *
- * @param directory holds the state, and the objects too while another set is in use
+ * <ul>
+ *   <li>A <em>base set</em> is built from the tree without the patch series.
+ *   <li>The <em>series set</em> is built from the patched tree.
+ *   <li>The <em>header set</em> is a copy of a base set, for a series that changes headers. The objects that the change
+ *       cannot affect are marked as up to date in it.
+ * </ul>
+ *
+ * <p>make works on one set at a time, the <em>active</em> set, whose objects are moved to make's output directory.
+ *
+ * @param directory holds a small file for each {@link State}, and also the objects while the set is not active. make
+ *     runs in a sandbox, and cannot see this directory
  */
 public record ObjectSet(Path directory) {
-    /** What is recorded of a set. */
+    /** The things that are recorded about a set. */
     public enum State {
-        /** The digest and time of each source file, as make last saw it; see {@code SourceCopy}. */
+        /** The digest and modification time that each source file had when make last ran on this set. */
         MANIFEST,
-        /** The key of the kernel, if the last make completed it and nothing has changed since. */
+        /** The cache key of the kernel that make last built. Empty if it did not finish, or a source has changed. */
         BUILT,
-        /** The marker of {@code BuildRecovery}. Only its existence and its time count. */
+        /** An empty file that exists while make runs. If a later run finds it, make was interrupted. */
         WRITING,
-        /** What {@code BuildRecords.inputs} has read before. */
+        /** A cache of the sources and headers that kbuild's .cmd files list as dependencies of the objects. */
         INPUTS,
-        /** For a base: the input of Kconfig. */
+        /** In a base set: the config options that were requested from Kconfig. */
         REQUEST,
-        /** For a series: the digest of the code that its build may run on the host. */
+        /** In the series set: a digest of the Makefiles, scripts and host programs that the series' build may run. */
         LINEAGE,
-        /** For a series: the files in which it differs from the base, one on each line. */
+        /** In the series set: the files that the series changes, one on each line. */
         CHANGED,
-        /** From {@code HeaderObjects}: a digest of the base and the changed headers. */
+        /** In the header set: a digest of the unpatched kernel and the changed headers for which the set was made. */
         HEADERS,
-        /**
-         * From {@code HeaderObjects}: the objects that read a changed header and need no compiling, one on each line.
-         */
+        /** In the header set: the objects that include a changed header but are not affected, one on each line. */
         REUSED,
-        /** From {@code HeaderObjects}: a line {@code OBJECT: REASON} for each object that must be compiled. */
+        /** In the header set: a line {@code OBJECT: REASON} for each object that must be compiled again. */
         REASONS
     }
 
@@ -66,7 +74,7 @@ public record ObjectSet(Path directory) {
     }
 
     /**
-     * Returns the cache key of the kernel that these objects have last built; empty if that build did not finish.
+     * Returns the cache key of the kernel that was last built from these objects; empty if that build did not finish.
      *
      * @throws IOException if a file cannot be accessed
      */

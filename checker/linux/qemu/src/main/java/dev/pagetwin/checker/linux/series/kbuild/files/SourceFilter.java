@@ -27,17 +27,21 @@ public final class SourceFilter {
             "dtbs-list");
 
     /**
-     * The files that an arm64 kernel never needs, a third of the tree: documentation, selftests, perf, and the device
-     * trees and code of other architectures. The pattern spares {@code Documentation/Kconfig}, the code of 32-bit arm,
-     * and the Kconfig files and tables of other architectures, since the build may read them.
+     * The files that an arm64 kernel never needs, which are a third of the tree. The Kconfig files and tables of other
+     * architectures do not match, since the build may read them.
      */
-    private static final Pattern UNUSED =
-            Pattern.compile("Documentation/(?!Kconfig).*|tools/(testing/selftests|perf)/.*"
-                    + "|arch/(?!arm64/)[^/]+/boot/dts/.*\\.dts.?|arch/(?!arm)[^/]+/.*\\.[chS]");
+    private static final Pattern UNUSED = Pattern.compile(
+            // Documentation, except for its Kconfig file.
+            "Documentation/(?!Kconfig).*"
+                    + "|tools/(testing/selftests|perf)/.*"
+                    // The device trees of other architectures.
+                    + "|arch/(?!arm64/)[^/]+/boot/dts/.*\\.dts.?"
+                    // The code of other architectures, except for 32-bit arm, which the build may read.
+                    + "|arch/(?!arm)[^/]+/.*\\.[chS]");
 
     private SourceFilter() {}
 
-    /** Whether no arm64 Image is made from this file; see {@link #UNUSED}. */
+    /** Whether an arm64 kernel is built without this file; see {@link #UNUSED}. */
     public static boolean isUnusedOnArm64(String path) {
         return UNUSED.matcher(path).matches();
     }
@@ -57,7 +61,7 @@ public final class SourceFilter {
                 || name.endsWith(".tab.h")
                 || name.endsWith(".tab.c")
                 || name.contains(".asn1.")
-                // A report, counterexample or reproducer that pagetwin has written.
+                // A file in which pagetwin has reported its results.
                 || TreeFiles.isOutput(path, exists)
                 || PRODUCT_NAMES.contains(name)
                 || PRODUCT_SUFFIXES.contains(suffix)

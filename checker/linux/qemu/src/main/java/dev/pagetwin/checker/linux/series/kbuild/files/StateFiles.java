@@ -10,7 +10,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The cache's bookkeeping files. Writes are atomic, and a missing file reads as empty. */
+/** Reads and writes the build cache's small bookkeeping files. Writes are atomic, and a missing file reads as empty. */
 public final class StateFiles {
     private StateFiles() {}
 
@@ -36,7 +36,7 @@ public final class StateFiles {
     }
 
     /**
-     * Reads keys and values that each end in a NUL. Of two entries with one key, the later counts.
+     * Reads a map from a file of the form {@code KEY\0VALUE\0KEY\0VALUE\0}. If a key repeats, its last value counts.
      *
      * @throws IOException if a file cannot be accessed
      */

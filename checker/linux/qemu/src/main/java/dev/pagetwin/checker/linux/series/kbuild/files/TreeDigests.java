@@ -15,11 +15,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Computes the digest of each source file in the user's tree. Hashing a whole tree takes long, so the file {@code
- * stamps} in the index directory remembers the digest that belongs to each stamp of the {@link TreeListing}. Only files
- * with a new stamp are hashed.
+ * Computes the digest of each source file in the user's kernel tree. Hashing a whole tree takes long, so digests are
+ * remembered between runs, by the <em>stamp</em> of their file: its inode number, size and ctime. Every edit changes
+ * the stamp, so only the files with a new stamp are hashed.
  *
- * @param index a directory in the cache that belongs to this tree
+ * @param listing provides the tree's files and their stamps
+ * @param index a cache directory for this tree. Its file {@code stamps} maps each known stamp to a digest
  * @param checkStop throws if the user has asked to stop
  */
 public record TreeDigests(Path tree, TreeListing listing, Path index, Runnable checkStop) {
@@ -66,7 +67,7 @@ public record TreeDigests(Path tree, TreeListing listing, Path index, Runnable c
 
     /**
      * Hashes regular files, and returns their digests by path. Unreadable files are left out. This runs sha256sum,
-     * which is several times as fast as a cold JVM.
+     * which is several times as fast as hashing in a JVM that has just started.
      */
     private Map<String, String> hashFiles(List<String> paths) {
         Map<String, String> digests = new HashMap<>();
@@ -78,15 +79,15 @@ public record TreeDigests(Path tree, TreeListing listing, Path index, Runnable c
                     .inDirectory(tree)
                     .run(index, SHA256SUM_TIMEOUT)
                     .out();
-            // Each line is "HASH  PATH" and a NUL.
-            // If sha256sum was killed, its last line may name only the start of a path.
+            // sha256sum prints "HASH  PATH" and a NUL for each file. Drop any text after the last NUL: if sha256sum was
+            // killed, that text may have only the start of a path.
             String wholeLines = output.substring(0, output.lastIndexOf('\0') + 1);
             for (String line : wholeLines.split("\0")) {
                 String[] fields = line.split("  ", 2);
                 if (fields.length == 2) {
                     String sha256 = fields[0];
                     String path = fields[1];
-                    // Give the digest the same form as VersionFiles.digestOfFile() does.
+                    // As in VersionFiles.digestOfFile(), a digest is F (file) or E (executable), then a shortened hash.
                     char kindLetter =
                             VersionFiles.kindOf(tree.resolve(path)).name().charAt(0);
                     digests.put(path, kindLetter + Digest.ofSha256(sha256));

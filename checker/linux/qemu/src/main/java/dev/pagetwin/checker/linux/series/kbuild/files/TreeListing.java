@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * much faster than hashing it, so {@link TreeDigests} hashes only the files whose stamps it has not seen before.
  */
 public final class TreeListing {
-    /** The stamp of a file that is younger than this is not trusted. */
+    /** A file that has changed within this many seconds gets a stamp that never matches again; see {@link #runFind}. */
     private static final int RECENT_SECONDS = 2;
 
     private static final Duration FIND_TIMEOUT = Duration.ofMinutes(30);
@@ -67,9 +67,9 @@ public final class TreeListing {
         String skipGenerated = "-type d ( -name .* -o -path include/config -o -path *include/generated ) -prune -o";
         // For each file or link, print INODE:SIZE:CTIME.
         String printStamp = "( -type f -o -type l ) -printf %i:%s:%C@";
-        // A very recent file could change again within one tick of its ctime, and so keep its stamp. The expression
-        // means "the file is old, or else print a random suffix". No later run gets the same suffix, so no later run
-        // trusts the digest of this stamp.
+        // A file that has just changed could change again within the same tick of the file system's clock. Its stamp
+        // would then miss the second change. So append a random suffix to the stamp of such a file, which makes the
+        // next run hash the file again. In find's syntax, "! A -o B" means "if A, then do B".
         long recent = Instant.now().getEpochSecond() - RECENT_SECONDS;
         String markRecent = "( ! -newerct @" + recent + " -o -printf :" + UUID.randomUUID() + " )";
         String printPath = "-printf \\0%p\\0";
@@ -87,7 +87,7 @@ public final class TreeListing {
         return digest;
     }
 
-    /** Returns the stamp of each listed file, by path. Unused files and build products are left out. */
+    /** Returns the stamp of each source file, by path. Build products and files that arm64 never needs are left out. */
     Map<String, String> sourceStamps() {
         if (sourceStamps != null) {
             return sourceStamps;

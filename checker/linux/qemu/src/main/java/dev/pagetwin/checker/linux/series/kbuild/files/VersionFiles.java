@@ -32,7 +32,8 @@ public final class VersionFiles {
         if (Files.isSymbolicLink(file)) {
             Path parent = Directories.parent(file);
             Path target = parent.resolve(Files.readSymbolicLink(file)).normalize();
-            // A link that leaves the tree is refused, since edits of its target would not change the digest.
+            // Refuse a link that leaves the tree. Only files in the tree are hashed for a kernel's cache key, so an
+            // edit of the link's target would go unnoticed.
             if (!target.startsWith(tree) && Files.exists(file)) {
                 throw new BadInput(file + ": links to " + target + ", which is outside the tree");
             }

@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Finds the headers that belong to a user's C file. They are copied with the file when it is compiled, and the watch
- * mode reacts to their edits.
+ * Finds the headers that belong to a user's C file. They are copied along with the file when it is compiled. With
+ * {@code --watch}, an edit of one of them also runs the program again.
  */
 public final class LocalHeaders {
     /** An {@code #include "..."} of a header with a relative path. Group 1 is the path. */
@@ -24,8 +24,8 @@ public final class LocalHeaders {
     private LocalHeaders() {}
 
     /**
-     * Returns the headers that a user's C file may need, as absolute paths: all headers in its directory, and all that
-     * the file or those headers include with quotes, directly or not.
+     * Returns the headers that a user's C file may need, as absolute paths. The search starts from the C file and all
+     * headers in its directory, and follows {@code #include "..."} lines recursively.
      */
     public static Set<Path> headersOf(Path source) {
         Path file = source.toAbsolutePath().normalize();

@@ -20,7 +20,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Compiles a {@link UserProgram} for arm64, and packs it into a cpio archive for a guest. There are three cases:
+ * Compiles a {@link UserProgram} for arm64, and packs it into a cpio archive for the guest (the virtual machine that
+ * runs the kernel under test). There are three cases:
  *
  * <ul>
  *   <li>A binary is packed as it is, with the shared libraries that it needs.
@@ -32,9 +33,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * long kernel build.
  *
  * @param setup provides the cross-compiler, the libc and the cache
- * @param linux the tree under test, or null
+ * @param linux the kernel tree under test, or null if there is none
  * @param version the files that the patch series changes in that tree, with their new contents. The tree on disk is not
- *     patched, so this overlay is applied to each file that is read
+ *     patched, so these files are read in place of the files on disk
  */
 public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version, Progress progress) {
 
@@ -44,11 +45,12 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
      * @throws BadInput with the compiler's error, or if a file or a library is missing
      */
     public byte[] build(UserProgram program) {
-        // The new archive already holds the disk image that becomes the program's working directory.
+        // programArchive() starts an archive with one file, the disk image for the program's working directory. Then
+        // add the directories bin and lib.
         Cpio archive = setup.programArchive().directory("bin").directory("lib");
         String pathInGuest = "bin/" + Directories.name(program.file()).replaceFirst("\\.c$", "");
         try (BuildCache cache = new BuildCache(setup.cache().root())) {
-            // TRASH is the part of the cache for temporary directories.
+            // Get a place for temporary directories, in the cache's TRASH area. The lease protects it from eviction.
             Path scratch = cache.lease(BuildCache.Kind.TRASH, "programs");
             boolean isSelftest = program.tree() != null;
             boolean needsCompiling = isSelftest || program.file().toString().endsWith(".c");

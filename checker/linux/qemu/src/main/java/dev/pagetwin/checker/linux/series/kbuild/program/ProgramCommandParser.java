@@ -17,7 +17,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Parses the command with which a user names a {@link UserProgram}, such as {@code DEBUG=1 main.c util.c --fast}. The
  * command has optional environment variables, a file, optionally more C files, and then the arguments. The first bytes
- * and the path of the file tell whether it is a binary, a selftest or a C file.
+ * and the path of the file tell whether it is a binary, a kernel selftest or a C file.
+ *
+ * <p>Instead of a program, the user may name a <i>litmus test</i>, a text file in pagetwin's own test language. This
+ * parser takes any file that it does not recognise for a litmus test, and leaves it to the caller.
  */
 final class ProgramCommandParser {
     private static final Pattern SCRIPT = Pattern.compile(".*\\.(sh|py|pl)");
@@ -26,8 +29,8 @@ final class ProgramCommandParser {
     private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_]\\w*=.*");
 
     /**
-     * The names of files that are refused: sources in other languages, headers and object files. They are listed
-     * because a file with an unknown suffix is taken for a litmus test.
+     * The names of files that are refused: sources in other languages, headers and object files. Without this list they
+     * would be taken for litmus tests.
      */
     private static final Pattern OTHER_SOURCE =
             Pattern.compile(".*\\.(cc|cpp|cxx|c\\+\\+|C|h|hh|hpp|[sS]|rs|go|zig|[oa])");
@@ -44,12 +47,16 @@ final class ProgramCommandParser {
     /** {@code EM_AARCH64}, the value of {@code e_machine} for arm64. Only its low byte is compared. */
     private static final char AARCH64 = 183;
 
-    /** The longest command that a user may give: half of the guest's buffer for it. */
+    /** The longest command that a user may give: half of what the virtual machine that runs it can accept. */
     private static final int MAX_COMMAND_BYTES = Protocol.COMMAND_SIZE / 2;
 
     private ProgramCommandParser() {}
 
-    /** Implements {@link UserProgram#parse}. */
+    /**
+     * Parses a command. Returns empty if its file is not a program, and so may be a litmus test.
+     *
+     * @param linux the kernel tree under test, or null
+     */
     static Optional<UserProgram> parse(String text, @Nullable Path linux) {
         List<String> words = commandWords(text);
         List<String> environment = leadingVariables(words);
@@ -58,7 +65,7 @@ final class ProgramCommandParser {
                         environment, program.file(), program.moreSources(), program.arguments(), program.tree()));
     }
 
-    /** Implements {@link UserProgram#filesIn}. */
+    /** Returns the program files that a command names, without checking that they exist. */
     static List<Path> filesIn(String text) {
         List<String> words = commandWords(text);
         return leadingFiles(words.subList(leadingVariables(words).size(), words.size()));
@@ -76,8 +83,8 @@ final class ProgramCommandParser {
     }
 
     /**
-     * Returns the {@code NAME=VALUE} words that start a command. The name of an existing file is no variable, even if
-     * it contains "=". Neither is the last word, since a command needs a program.
+     * Returns the {@code NAME=VALUE} words that start a command. A word that names an existing file is not taken for a
+     * variable, even if it contains "=". The last word is never a variable, since a command needs a program.
      */
     private static List<String> leadingVariables(List<String> words) {
         return words.stream()
@@ -92,7 +99,7 @@ final class ProgramCommandParser {
     private static Optional<UserProgram> parseWithoutVariables(List<String> words, @Nullable Path linux) {
         Path file = Path.of(words.get(0)).normalize();
         List<String> arguments = words.subList(1, words.size());
-        // A selftest of the tree under test is not read here, since the series may be what adds it.
+        // A selftest of the tree under test is not read here. It may not be on disk, if the patches under test add it.
         boolean isSelftestOfTree = linux != null && file.startsWith(UserProgram.SELFTESTS);
         String path = isSelftestOfTree
                 ? linux + "/" + file
@@ -116,6 +123,8 @@ final class ProgramCommandParser {
             // The caller will try to read the file as a litmus test.
             return Optional.empty();
         }
+        // pagetwin can write a failure out as a C program, a reproducer. If that program must run as init, it says so
+        // in its first comment.
         if (firstBytes.contains(UserProgram.ONLY_AS_INIT)) {
             throw new BadInput(
                     file + ": is a reproducer that runs only as init; use pagetwin linux replay on its .cex file");
@@ -131,8 +140,8 @@ final class ProgramCommandParser {
     }
 
     /**
-     * Returns the selftest that a file below {@code tools/testing/selftests/} names. {@code fullPath} is split there,
-     * into the kernel tree and the path within that tree.
+     * Returns the selftest that a file names. For example, {@code /linux/tools/testing/selftests/mm/cow} gives the tree
+     * {@code /linux} and the source {@code tools/testing/selftests/mm/cow.c}.
      */
     private static UserProgram ofSelftest(Path file, String fullPath, List<String> arguments) {
         int selftestsStart = fullPath.lastIndexOf("/" + UserProgram.SELFTESTS) + 1;
@@ -152,10 +161,10 @@ final class ProgramCommandParser {
             }
         }
         return new UserProgram(
-                List.of(),
-                sources.get(0),
-                sources.subList(1, sources.size()),
-                words.subList(sources.size(), words.size()),
+                /* environment= */ List.of(),
+                /* file= */ sources.get(0),
+                /* moreSources= */ sources.subList(1, sources.size()),
+                /* arguments= */ words.subList(sources.size(), words.size()),
                 /* tree= */ null);
     }
 

@@ -24,14 +24,14 @@ import java.util.stream.Stream;
 
 /**
  * Compiles a user's C files or a kernel selftest for arm64, for {@link ProgramBuilder}. The sources are copied to a
- * work directory, where the script {@code user-program.sh} compiles them in a sandbox. The script uses the UAPI headers
- * of the kernel tree if there is one.
+ * work directory, where the script {@code user-program.sh} compiles them in a sandbox. If the user has given a kernel
+ * tree, the program is compiled against that tree's UAPI headers.
  *
  * @param setup provides the cross-compiler and the libc
  * @param copier reads the kernel tree with the patch series applied
  */
 record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
-    /** The paths that are copied for {@code make headers}. A series that changes none reuses the cached headers. */
+    /** The paths that {@code make headers} needs. The installed headers are cached until one of these files changes. */
     private static final String PATHS_FOR_HEADERS =
             "Makefile scripts include/uapi include/asm-generic/Kbuild arch/arm64/Makefile"
                     + " arch/arm64/tools arch/arm64/include/uapi arch/arm64/include/asm/Kbuild arch/arm64/kernel/Makefile.syscalls";
@@ -51,7 +51,8 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
     private static final int MAX_ERROR_LINES = 20;
 
     /**
-     * A C file that is linked with the user's C files, so that a program that dies of a fault still shows its output.
+     * The name of a resource, a C file that is linked with the user's C files. If the program dies of a fault such as
+     * SIGSEGV, this code shows the program's output and the fault.
      */
     private static final String RUNTIME = "user-runtime.c";
 
@@ -72,9 +73,15 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         }
     }
 
-    /** Compiles a selftest or a user's C files in the directory {@code work}, and returns the binary. */
-    byte[] compile(UserProgram program, BuildCache builds, Path work) throws IOException {
+    /**
+     * Compiles a selftest or a user's C files in the directory {@code work}, and returns the binary.
+     *
+     * @param cache keeps the installed UAPI headers between runs
+     */
+    byte[] compile(UserProgram program, BuildCache cache, Path work) throws IOException {
+        // Null if the program is not a selftest.
         Path selftestTree = program.tree();
+        // Null if no kernel tree is under test.
         Path treeUnderTest = copier.linux();
         // The tree that supplies the UAPI headers: the tree under test, or else the selftest's tree.
         Path tree = treeUnderTest == null ? selftestTree : treeUnderTest;
@@ -83,9 +90,9 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         if (selftestTree != null) {
             String file = program.file().toString();
             files = List.of(file);
-            if (!Files.isDirectory(selftestTree)
-                    || !UserProgram.hasMain(
-                            file, copier.read(selftestTree, file).text())) {
+            boolean isProgram = Files.isDirectory(selftestTree)
+                    && UserProgram.hasMain(file, copier.read(selftestTree, file).text());
+            if (!isProgram) {
                 throw new BadInput(file + ": no such program in " + selftestTree + "; give a C file with main()");
             }
             copier.copyFromTree(selftestTree, PATHS_FOR_SELFTESTS, work);
@@ -97,7 +104,7 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
             }
         }
         // Without a tree there are no headers to add, so the script gets a directory that does not exist.
-        Path headers = tree == null ? work.resolve("none") : installedHeaders(tree, builds);
+        Path headers = tree == null ? work.resolve("none") : installedHeaders(tree, cache);
         ScriptStep step = selftestTree == null ? ScriptStep.COMPILE_C_FILES : ScriptStep.COMPILE_SELFTEST;
         Path binary = runStep(work, headers, step, files);
         return Files.readAllBytes(binary);
@@ -135,19 +142,21 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
     }
 
     /** Returns the directory with a tree's UAPI headers. It runs {@code make headers}, unless the result is cached. */
-    private Path installedHeaders(Path tree, BuildCache builds) throws IOException {
-        // The key in the cache covers all that affects the headers: the script, and each source file with its content.
+    private Path installedHeaders(Path tree, BuildCache cache) throws IOException {
+        // The cache key covers everything that affects the headers: the script, and each source file with its content.
         StringBuilder key = new StringBuilder(script());
         for (String path : copier.listSources(tree, PATHS_FOR_HEADERS)) {
             key.append(Digest.of(path, copier.read(tree, path).toString()));
         }
-        Path headers = builds.leaseResultFile(Digest.of(key.toString()));
+        // The cache entry for this key, which may not exist yet. The lease protects it from eviction.
+        Path headers = cache.leaseResultFile(Digest.of(key.toString()));
         if (!Files.exists(headers)) {
             Directories.withTemporary(Directories.parent(headers), work -> {
                 copier.copyFromTree(tree, PATHS_FOR_HEADERS, work);
                 Path installed = runStep(work, headers, ScriptStep.INSTALL_HEADERS, List.of("make headers"));
                 // The rename may fail because another process has cached the same headers meanwhile. That is no error.
-                if (!installed.toFile().renameTo(headers.toFile()) && !Files.exists(headers)) {
+                boolean moved = installed.toFile().renameTo(headers.toFile());
+                if (!moved && !Files.exists(headers)) {
                     throw new IOException("the headers cannot be moved");
                 }
             });
@@ -159,7 +168,9 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
      * Runs one step of user-program.sh in the sandbox, and returns the file or directory that it made. A symbolic link
      * is refused as a result, since it could lead out of the sandbox.
      *
-     * @param files the C files to compile; for {@code INSTALL_HEADERS}, the name of the step in an error message
+     * @param headers the directory of the installed UAPI headers
+     * @param files the C files to compile. {@code INSTALL_HEADERS} compiles no files, and gets only a label for its
+     *     error message here
      * @throws BadInput with the compiler's errors
      */
     private Path runStep(Path work, Path headers, ScriptStep step, List<String> files) {

@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Adds the shared libraries that a user's binary needs to the guest's archive, for {@link ProgramBuilder}. A library is
- * taken from the binary's directory, or else from the fetched libc.
+ * Adds the shared libraries that a user's binary needs to the cpio archive that carries the binary into the virtual
+ * machine. A library is taken from the binary's directory, or else from the arm64 libc that pagetwin has downloaded.
  */
 final class SharedLibraries {
     /**

@@ -19,11 +19,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Copies parts of a kernel tree into a work directory, for {@link ProgramCompiler}. The tree on disk is not patched, so
  * the patch series is applied to each file as it is read.
  *
- * @param linux the tree under test, or null
+ * @param linux the kernel tree under test, or null if there is none
  * @param version the files that the series changes in the tree under test, with their new contents
  */
 record TreeCopier(@Nullable Path linux, Overlay version) {
-    /** Copies the sources at or below some paths, with the series applied, to {@code work/src}. */
+    /**
+     * Copies parts of a tree to {@code work/src}.
+     *
+     * @param paths the files and directories to copy, relative to the tree and separated by spaces
+     */
     void copyFromTree(Path tree, String paths, Path work) throws IOException {
         for (String path : listSources(tree, paths)) {
             Overlay.Entry entry = read(tree, path);
@@ -36,9 +40,11 @@ record TreeCopier(@Nullable Path linux, Overlay version) {
     }
 
     /**
-     * Lists the sources at or below some paths, which are separated by spaces. The paths are sorted in reverse, so that
-     * {@code a/b} comes before {@code a}. If {@code a} is a symbolic link, {@link #copyFromTree} thus writes
-     * {@code a/b} before the link exists, and never writes through a link to a place outside the work directory.
+     * Lists the source files at or below {@code paths}, which are separated by spaces.
+     *
+     * <p>The result is sorted in reverse, so that {@code a/b} comes before {@code a}. The order matters if a patch
+     * makes {@code a} a symbolic link to a place outside the work directory. If {@link #copyFromTree} created that link
+     * first, it would then write {@code a/b} through the link.
      */
     Set<String> listSources(Path tree, String paths) throws IOException {
         Set<String> found = new TreeSet<>(Comparator.<String>reverseOrder());

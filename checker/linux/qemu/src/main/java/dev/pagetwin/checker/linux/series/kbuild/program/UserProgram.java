@@ -9,10 +9,9 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A program to run in the guest: an arm64 binary, one or more C files, or a kernel selftest. The user names one with a
- * command such as {@code DEBUG=1 main.c util.c --fast}, which {@link #parse} reads. {@link ProgramBuilder} compiles the
- * program. In the same place the user may instead name a <i>litmus test</i>, a text file in pagetwin's own test
- * language, which is no program in this sense.
+ * A program to run in the virtual machine under test: an arm64 binary, one or more C files, or a kernel selftest. The
+ * user names the program with a command such as {@code DEBUG=1 main.c util.c --fast}, which {@link #parse} reads.
+ * {@link ProgramBuilder} compiles the program.
  *
  * @param environment its environment variables, each as {@code NAME=VALUE}
  * @param file the C file or binary; for a selftest, its C file relative to the tree
@@ -26,8 +25,8 @@ public record UserProgram(
         List<String> arguments,
         @Nullable Path tree) {
     /**
-     * Some generated C reproducers must run as init, and so cannot run as a user's program. They are recognised by this
-     * sentence in their first comment.
+     * pagetwin can write a failure out as a C program that reproduces it. Some of these programs must run as init, and
+     * so cannot be a {@code UserProgram}. They have this sentence in their first comment.
      */
     public static final String ONLY_AS_INIT = "It runs only as init of an arm64 virtual machine.";
 
@@ -44,7 +43,8 @@ public record UserProgram(
 
     /**
      * Parses a command: optional {@code NAME=VALUE} words, a file, optionally more C files, and then the arguments, all
-     * separated by spaces. Returns empty if the file is no program, and so may be a litmus test.
+     * separated by spaces. Returns empty if the file is not a program. The caller then tries to read it as a litmus
+     * test, a text file in pagetwin's own test language.
      *
      * @param linux the kernel tree under test, given with {@code --tree}, or null. A selftest in that tree need not
      *     exist yet, since the patch series may add it.
