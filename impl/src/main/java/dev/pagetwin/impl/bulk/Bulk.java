@@ -19,12 +19,14 @@ import java.util.Arrays;
 import java.util.Set;
 
 /**
- * Runs whole system calls on the simulated kernel, without letting other threads run in between.
+ * Runs whole operations, such as a munmap or the swap-out of a range, on the simulated kernel. No other thread runs in
+ * between.
  *
  * <p>The kernel normally advances in <em>steps</em>, such as {@code fork.copy-pte}, which copies one PTE. {@link
  * KernelPaths} has a method for each step. Each public operation here is equivalent to the sequence of steps that its
  * javadoc lists. A step returns a {@link ResultCode}. A step is <em>rejected</em> if its precondition does not hold,
- * and <em>fails</em> if it returns an errno. Either ends the operation, which returns that result.
+ * and <em>fails</em> if it returns an errno. Unless its javadoc says otherwise, the operation then ends with that
+ * result.
  *
  * <p>Single steps are slow, so each operation loops over its range like this:
  *
@@ -63,7 +65,8 @@ public final class Bulk {
 
     /**
      * Whether the fast paths are valid for this kernel. They imitate the standard steps, so they are not valid if a
-     * step was replaced, or if the kernel must reserve storage for memory tags (dynamic tag storage).
+     * step was replaced by a variant, such as a deliberate bug. Nor do they support dynamic tag storage, where the
+     * kernel must reserve memory for a page's tags.
      */
     private final boolean kernelAllowsBatching;
 
@@ -91,12 +94,15 @@ public final class Bulk {
         packedTags = new byte[k.geometry.tagBytes()];
     }
 
-    /** The number of PTEs processed so far by the fast paths' loops that skip the architecture's hooks. */
+    /**
+     * A statistic: the number of PTEs handled so far by <em>fast loops</em>. These are the inner loops of the fast
+     * paths, which call no architecture hook.
+     */
     public long batchedPtes() {
         return Arrays.stream(FastLoop.values()).mapToLong(this::batchedPtes).sum();
     }
 
-    /** The number of PTEs processed so far by one of those loops. */
+    /** The number of PTEs handled so far by this fast loop. */
     public long batchedPtes(FastLoop loop) {
         return mapRuns.batchedPtes(loop)
                 + changeRuns.batchedPtes(loop)
@@ -106,7 +112,8 @@ public final class Bulk {
     }
 
     /**
-     * Whether the fast paths may be used now. A listener must see every hardware event, and the fast paths report none.
+     * Whether the fast paths may be used now. They report no hardware events, such as PTE writes. So they must not run
+     * while the checker has attached a listener for these events.
      */
     private boolean canBatch() {
         return kernelAllowsBatching && !k.frames.hasListener();
@@ -151,7 +158,7 @@ public final class Bulk {
                 // The range is empty now, so this ends the call.
                 k.zap.finishIfDone(mm);
             }
-            // Without batching, take one step after another.
+            // Without batching, the call is still in progress. Finish it by single steps.
             while (k.calls.is(mm, CallKind.ZAPPING)) {
                 steps.zap.zap(mm);
             }
@@ -224,9 +231,9 @@ public final class Bulk {
     }
 
     /**
-     * {@code mremap}, then {@code mremap.clear} until the destination and truncated tail are empty, then
-     * {@code mremap.move-pte} until all PTEs have moved. The <em>truncated tail</em> is the part of the old range that
-     * lies beyond the new length. Shrinking in place uses {@code zap} instead.
+     * {@code mremap}, then {@code mremap.clear} until the destination and the tail are empty, then
+     * {@code mremap.move-pte} until all PTEs have moved. The <em>tail</em> is the part of the old range that lies
+     * beyond the new length. A VMA that shrinks in place needs only {@code mremap}, and then {@code zap} for its tail.
      *
      * @param len the old length, in pages
      * @param size the new length, in pages
@@ -265,12 +272,12 @@ public final class Bulk {
         return result;
     }
 
-    /** Whether an mremap is still emptying its destination and truncated tail, and so has no next PTE to move. */
+    /** Whether an mremap is still emptying its destination and tail, and so has no next PTE to move. */
     private boolean isClearingForMove(int mm) {
         return k.calls.is(mm, CallKind.MOVING) && k.calls.next(mm) == Ids.NO_VPN;
     }
 
-    /** Zaps mremap's destination and truncated tail, in address order. */
+    /** Zaps mremap's destination and tail, in address order. */
     private void zapDestinationAndTail(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
         // The single steps zap the lower range first. The tail is an empty range unless the mapping shrinks.
         if (to < va) {
@@ -383,8 +390,8 @@ public final class Bulk {
      *   <li>{@code reclaim.drop}.
      * </ol>
      *
-     * <p>If a step is rejected or fails, or the page has other mappings, the page is skipped with
-     * {@code reclaim.putback}, and the operation goes on.
+     * <p>If a step is rejected or fails, or the page has other mappings, the page stays in memory
+     * ({@code reclaim.putback}), and the operation goes on with the next page.
      */
     public long swapOut(int mm, @VpnNo int va, int len, @SlotNo int firstSlot) {
         if (va + len > k.geometry.vas()) {
@@ -429,7 +436,8 @@ public final class Bulk {
         @SlotNo int slot = nextFreeSlot();
         // permitsReclaim() means that no system call in progress holds a page table lock.
         boolean canTryFastPath = slot != Ids.NO_SLOT && canBatch() && swapOutRuns.permitsReclaim(mm);
-        if (canTryFastPath && swapOutRuns.swapOut(mm, va, slot)) {
+        boolean swappedOut = canTryFastPath && swapOutRuns.swapOut(mm, va, slot);
+        if (swappedOut) {
             return;
         }
         long isolateResult =
@@ -437,9 +445,9 @@ public final class Bulk {
         if (isolateResult != ResultCode.OK) {
             return;
         }
-        // FailNth.NEVER means that no allocation within the step is made to fail.
-        boolean canDrop = steps.reclaim.unmap(mm, va, /* dupFails= */ false, FailNth.NEVER) == ResultCode.OK
-                && k.frames.mapcount(pfn) == 0;
+        // dupFails and FailNth can inject failures of swap_duplicate and of memory allocations. None is injected here.
+        long unmapResult = steps.reclaim.unmap(mm, va, /* dupFails= */ false, FailNth.NEVER);
+        boolean canDrop = unmapResult == ResultCode.OK && k.frames.mapcount(pfn) == 0;
         if (canDrop && k.frames.dirty(pfn)) {
             canDrop = tryWriteBack(pfn);
         }
@@ -460,7 +468,7 @@ public final class Bulk {
         if (!isStillBeingWritten) {
             return true;
         }
-        // An asynchronous device has unlocked the page, so it must be isolated again.
+        // The device is asynchronous, so reclaim has let go of the page. End the write, and isolate the page again.
         steps.reclaim.endWriteback(pfn);
         return steps.reclaim.isolate(pfn) == ResultCode.OK;
     }
@@ -610,8 +618,8 @@ public final class Bulk {
         while (at != Ids.NO_VPN) {
             @SlotNo int slot = k.swap.slot(k.mms.pte(mm, at));
             boolean isOnDevice = k.geometry.swapDeviceOf(slot) == device;
-            // An entry of another device is skipped.
             int ptesLeft = last - at + 1;
+            // An entry of another device is skipped, by counting it as handled.
             int handled = isOnDevice ? trySwapInRun(mm, at, ptesLeft, /* fault= */ false) : 1;
             if (handled == 0) {
                 unusePte(mm, at, slot);

@@ -14,17 +14,19 @@ import java.util.Arrays;
 import java.util.Set;
 
 /**
- * The fast paths of {@link Bulk} for mprotect and mremap. Each handles a <em>run</em> of similar PTEs directly in the
- * raw PTE array, and returns its length; {@link PteRuns} describes the scheme. The <em>design</em>, the arch code under
- * test, may guarantee that its hooks would do nothing. A fast path then uses a <em>fast loop</em>, which calls no arch
- * hook. Otherwise it goes one PTE at a time.
+ * Speeds up mprotect and mremap for {@link Bulk}, which runs whole system calls. Each entry point handles a
+ * <em>run</em>, up to {@code max} consecutive similar PTEs from the virtual page {@code va}, and returns its length. If
+ * that is 0, the caller handles one PTE in the ordinary, slow way.
  *
- * <p>For example, an mprotect to read-only meets 100 PTEs that differ only in their PFN. {@link #protect} computes the
- * new attributes once, and a fast loop combines them with each PFN.
+ * <p>The arch code may guarantee that its hooks would do nothing. Most PTEs are then handled by a <em>fast loop</em>,
+ * which calls no hook. The other PTEs go through {@link #protectOne} or {@link #moveOne}, which call the hooks.
  *
- * <p>{@code ptes} has the PTEs of all address spaces, and {@code frameWords} has each frame's {@code struct page} as
- * one long. Both are inherited. {@code limitToBlock} ends a run where its group of PTE counters ends, and
- * {@code countBatched} updates a statistic and returns its second argument.
+ * <p>The code works directly on two inherited arrays. {@code ptes} has the PTEs of all address spaces, and {@code at},
+ * {@code from} and {@code to} are indices into it. {@code frameWords} has each frame's {@code struct page} as one long.
+ *
+ * <p>The page tables count the present PTEs and the swap entries in each block of 512 PTEs. {@code limitToBlock} keeps
+ * a run within one block, so that one update of these counters suffices. {@code countBatched} updates a statistic and
+ * returns its second argument.
  */
 final class ChangeRuns extends PteRuns {
     /** Whether the hook for moving a PTE does nothing. */
@@ -37,37 +39,49 @@ final class ChangeRuns extends PteRuns {
 
     // ---- mprotect
 
-    /** Applies the VMA's protection to present PTEs, initialising tags as needed. Returns the number processed. */
+    /**
+     * Applies the VMA's protection to present PTEs, initialising tags as needed. Returns the number processed.
+     *
+     * <p>A PTE's <em>attributes</em> are all its bits except the PFN. If 100 PTEs have the same attributes, their new
+     * attributes are computed only once, and a fast loop combines them with each PFN.
+     */
     int protect(Mprotect path, int mm, @VpnNo int va, int max) {
         int at = tables.index(mm, va);
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
         byte vma = k.mms.vma(mm, va);
+        // A fast loop skips the set_pte_at hook, and leaves the pages whose tags need initialising to protectOne().
         boolean canUseFastLoop = setPteAtMostInitsTags();
-        boolean makesWritable = !VmaFlags.shared(vma) && VmaFlags.prot(vma) == Prot.RW;
-        // The attributes (a PTE without its PFN) that were last seen, and the attributes to which mprotect changes
-        // them.
+        // In a private VMA, only a page with PageAnonExclusive may become writable. Others need copy-on-write.
+        boolean needsExclusivePage = !VmaFlags.shared(vma) && VmaFlags.prot(vma) == Prot.RW;
+        // The attributes that were last seen, and the attributes to which mprotect changes them.
         long oldAttributes = PteCodec.NONE;
         long newAttributes = PteCodec.NONE;
         int i = 0;
+        // A "simple" present PTE maps neither the zero page nor a part of a contpte block.
         while (i < count && isSimplePresent(ptes[at + i])) {
             if (PteCodec.withoutPfn(ptes[at + i]) != oldAttributes) {
                 oldAttributes = PteCodec.withoutPfn(ptes[at + i]);
+                // Assume that the page may become writable. The fast loop checks that for each page, where necessary.
                 newAttributes = path.changed(oldAttributes, vma, /* writable= */ true);
             }
-            boolean exposesTags = PteCodec.exposesTags(newAttributes);
-            if (canUseFastLoop && !exposesTags && !makesWritable && frames.noneLarge()) {
+            // If the new PTE gives access to tags, the page's tags must have been initialised.
+            boolean needsTaggedPage = PteCodec.exposesTags(newAttributes);
+            if (canUseFastLoop && !needsTaggedPage && !needsExclusivePage && frames.noneLarge()) {
                 // The new PTE does not depend on the page, so the pages need not be read.
                 int rewritten = rewriteAttributes(ptes, at + i, count - i, oldAttributes, newAttributes);
                 i += countBatched(FastLoop.PROTECT, rewritten);
             } else if (canUseFastLoop) {
-                long requiredBits = FrameWord.requiredBits(exposesTags, makesWritable);
-                int rewritten = rewriteAttributes(
+                long requiredBits = FrameWord.requiredBits(needsTaggedPage, needsExclusivePage);
+                int rewritten = rewriteAttributesCheckingPages(
                         ptes, at + i, count - i, oldAttributes, newAttributes, frameWords, requiredBits);
                 i += countBatched(FastLoop.PROTECT_BY_PAGE, rewritten);
             }
-            // If the attributes are still the same, no fast loop could handle this PTE.
+            // If the next PTE has other attributes, the next round deals with it. If it has the same attributes, then
+            // no fast loop ran, or the fast loop refused its page. Such a PTE is handled alone.
             if (i < count && PteCodec.withoutPfn(ptes[at + i]) == oldAttributes) {
-                if (!protectOne(mm, Ids.vpn(va + i), at + i, path.changed(ptes[at + i], vma))) {
+                long newPte = path.changed(ptes[at + i], vma);
+                boolean written = protectOne(mm, Ids.vpn(va + i), at + i, newPte);
+                if (!written) {
                     break;
                 }
                 i++;
@@ -91,11 +105,12 @@ final class ChangeRuns extends PteRuns {
     }
 
     /**
-     * The fast loop that also reads each page: it also stops at a page of a large folio, and at a page that lacks one
-     * of the {@code requiredBits}. The new PTE may require the page to be tagged, or to be exclusive. Returns the
-     * number of PTEs that it has rewritten.
+     * Like {@link #rewriteAttributes}, but also stops at a page of a large folio, and at a page that lacks a required
+     * flag.
+     *
+     * @param requiredBits says whether a page must have {@code PG_mte_tagged}, {@code PageAnonExclusive} or both
      */
-    private static int rewriteAttributes(
+    private static int rewriteAttributesCheckingPages(
             long[] ptes,
             int at,
             int count,
@@ -138,12 +153,14 @@ final class ChangeRuns extends PteRuns {
 
     // ---- mremap
 
-    /** Moves PTEs of one kind to an empty destination. Returns the number moved. */
+    /**
+     * Moves PTEs to an empty destination. They are all present or all swap entries, like the first PTE. Returns the
+     * number moved.
+     */
     int move(int mm, @VpnNo int va, @VpnNo int destination, int max) {
         int from = tables.index(mm, va);
         int to = tables.index(mm, destination);
-        // The PTE counters are kept for each block of PTEs, so a run must stay in one block at both source and
-        // destination.
+        // The run must stay within one block of 512 PTEs at both source and destination.
         int count = limitToBlock(to, limitToBlock(from, max));
         boolean anyPins = !k.mms.noPins();
         long firstPte = ptes[from];
@@ -162,8 +179,11 @@ final class ChangeRuns extends PteRuns {
             System.arraycopy(ptes, from, ptes, to, i);
             Arrays.fill(ptes, from, from + i, PteCodec.NONE);
         }
-        while (i < count && moveOne(mm, Ids.vpn(va + i), Ids.vpn(destination + i), swapped, anyPins)) {
-            i++;
+        for (; i < count; i++) {
+            boolean moved = moveOne(mm, Ids.vpn(va + i), Ids.vpn(destination + i), swapped, anyPins);
+            if (!moved) {
+                break;
+            }
         }
         // The code above has written the raw array. Bring the PTE counters up to date.
         tables.changedAll(from, firstPte, PteCodec.NONE, i);
@@ -171,7 +191,7 @@ final class ChangeRuns extends PteRuns {
         return i;
     }
 
-    /** The number of consecutive PTEs of this {@link PteCodec#kind}. */
+    /** The number of consecutive PTEs whose valid, PROT_NONE, special and contiguous bits equal {@code kind}. */
     private static int kindRunLength(long[] ptes, int at, int count, long kind) {
         int i = 0;
         while (i < count && PteCodec.kind(ptes[at + i]) == kind) {
@@ -199,7 +219,10 @@ final class ChangeRuns extends PteRuns {
     }
 
     /**
-     * Moves one PTE. Returns false, changing nothing, if it is not of the run's kind or the destination is populated.
+     * Moves one PTE. Returns false, changing nothing, if it does not belong to the run or the destination is populated.
+     *
+     * @param swapped whether the run consists of swap entries, as opposed to present PTEs of order-0 pages
+     * @param anyPins whether any page is pinned by {@code pin_user_pages}
      */
     private boolean moveOne(int mm, @VpnNo int va, @VpnNo int destination, boolean swapped, boolean anyPins) {
         int from = tables.index(mm, va);
@@ -213,7 +236,7 @@ final class ChangeRuns extends PteRuns {
         ptes[from] = PteCodec.NONE;
         ptes[to] = pte;
         if (anyPins) {
-            // A page that was pinned here is no longer at the address of its pin.
+            // If a page was pinned through this address, record that it has moved away.
             k.mms.displacePin(mm, va);
         }
         if (!moveHookIsNoOp) {

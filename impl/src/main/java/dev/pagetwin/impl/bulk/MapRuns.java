@@ -11,14 +11,20 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
 /**
- * The fast paths of {@link Bulk} for fork and for anonymous write faults. Each handles a <em>run</em> of similar PTEs
- * directly in the raw PTE array, and returns its length; {@link PteRuns} describes the scheme. A <em>fast loop</em>
- * calls no arch hook. Where it stops, one PTE is handled with the hooks, and then the fast loop goes on.
+ * Speeds up fork and anonymous write faults for {@link Bulk}, which runs whole system calls. Each entry point handles a
+ * <em>run</em>, up to {@code max} consecutive similar PTEs from the virtual page {@code va}, and returns its length. If
+ * that is 0, the caller handles one PTE in the ordinary, slow way.
  *
- * <p>{@code ptes} has the PTEs of all address spaces, and {@code frameWords} has each frame's {@code struct page} as
- * one long. Both are inherited. {@code at}, {@code from} (the parent) and {@code to} (the child) are indices into
- * {@code ptes}. {@code limitToBlock} ends a run where its group of PTE counters ends, and {@code countBatched} updates
- * a statistic and returns its second argument.
+ * <p>The arch code may guarantee that its hooks would do nothing. Most PTEs are then handled by a <em>fast loop</em>,
+ * which calls no hook. Where it stops, one PTE is handled with the hooks, and then the fast loop goes on.
+ *
+ * <p>The code works directly on two inherited arrays. {@code ptes} has the PTEs of all address spaces, and {@code at},
+ * {@code from} (the parent) and {@code to} (the child) are indices into it. {@code frameWords} has each frame's
+ * {@code struct page} as one long.
+ *
+ * <p>The page tables count the present PTEs and the swap entries in each block of 512 PTEs. {@code limitToBlock} keeps
+ * a run within one block, so that one update of these counters suffices. {@code countBatched} updates a statistic and
+ * returns its second argument.
  */
 final class MapRuns extends PteRuns {
     /** Whether the hook for copying a PTE does nothing. */
@@ -44,14 +50,18 @@ final class MapRuns extends PteRuns {
         if (PteCodec.isSwap(firstPte)) {
             return forkSwapped(mm, child, va, count);
         }
+        // Pins and migration destinations are kept outside frameWords, where the fast loop would miss them.
+        // wordsHoldAllState() means that none exist.
         boolean canUseFastLoop = copyHookIsNoOp && setPteAtMostInitsTags() && frames.wordsHoldAllState();
         int i = 0;
         while (i < count) {
+            // A "simple" present PTE maps neither the zero page nor a part of a contpte block.
             if (canUseFastLoop && isSimplePresent(ptes[from + i])) {
                 int sharedPages = shareRun(ptes, from + i, to + i, count - i, frameWords, setPteHasEffect);
                 i += countBatched(FastLoop.FORK, sharedPages);
             }
-            if (i == count || !forkOne(mm, child, Ids.vpn(va + i), from + i, to + i)) {
+            boolean copiedAnother = i < count && forkOne(mm, child, Ids.vpn(va + i), from + i, to + i);
+            if (!copiedAnother) {
                 break;
             }
             i++;
@@ -64,13 +74,17 @@ final class MapRuns extends PteRuns {
 
     /**
      * The fast loop of fork: write-protects the parent's PTEs at {@code from}, and copies them to the child's at
-     * {@code to}. Stops at a PTE that differs from the first PTE in its kind or its access to tags, and at a page that
-     * is large or needs its tags initialised. Returns the number of PTEs.
+     * {@code to}. Stops at a PTE that is unlike the first PTE, at a page of a large folio, and at a page whose tags
+     * need initialising. Returns the number of PTEs.
+     *
+     * @param hookInitsTags whether the {@code set_pte_at} hook, which this loop skips, would initialise a page's tags
      */
-    private static int shareRun(long[] ptes, int from, int to, int count, long[] frameWords, boolean needsSetPteHook) {
-        // The "exposure" is the bits of a PTE that give its kind, and say whether it allows access to tags.
+    private static int shareRun(long[] ptes, int from, int to, int count, long[] frameWords, boolean hookInitsTags) {
+        // The PTE bits that must be equal throughout the loop: valid, PROT_NONE, special, contiguous, user and tagged.
         long exposure = PteCodec.exposure(ptes[from]);
-        long shareMask = FrameWord.shareMask(needsSetPteHook && PteCodec.exposesTags(exposure));
+        boolean needsTaggedPage = hookInitsTags && PteCodec.exposesTags(exposure);
+        // The bits of a struct page that canShare() has to test.
+        long shareMask = FrameWord.shareMask(needsTaggedPage);
         for (int i = 0; i < count; i++) {
             long pte = ptes[from + i];
             if (PteCodec.exposure(pte) != exposure || ptes[to + i] != PteCodec.NONE) {
@@ -90,7 +104,7 @@ final class MapRuns extends PteRuns {
         return count;
     }
 
-    /** Shares one page with the child. Returns false, changing nothing, if that needs the full step. */
+    /** Shares one page with the child. Returns false, changing nothing, if the PTE must go the slow way. */
     private boolean forkOne(int mm, int child, @VpnNo int va, int from, int to) {
         long pte = PteCodec.canonical(ptes[from]);
         if (!isSimplePresent(pte) || ptes[to] != PteCodec.NONE) {
@@ -99,8 +113,12 @@ final class MapRuns extends PteRuns {
         long shared = PteCodec.wrprotect(pte);
         long copy = PteCodec.mkYoung(shared);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        // duplicate() adds a reference and a mapping, or returns false if the page cannot simply be shared.
-        if (needsSetPteHook(copy, pfn) || !frames.duplicate(pfn)) {
+        if (needsSetPteHook(copy, pfn)) {
+            return false;
+        }
+        // duplicate() adds a reference and a mapping. It refuses a large folio, and a pinned page that fork must copy.
+        boolean duplicated = frames.duplicate(pfn);
+        if (!duplicated) {
             return false;
         }
         ptes[from] = shared;
@@ -119,9 +137,15 @@ final class MapRuns extends PteRuns {
         int i = 0;
         for (; i < count; i++) {
             long pte = ptes[from + i];
-            if (!PteCodec.isSwap(pte) || ptes[to + i] != PteCodec.NONE || !swap.duplicate(swap.slot(pte))) {
+            if (!PteCodec.isSwap(pte) || ptes[to + i] != PteCodec.NONE) {
                 break;
             }
+            // This fails if the swap count is at its maximum.
+            boolean countRaised = swap.duplicate(swap.slot(pte));
+            if (!countRaised) {
+                break;
+            }
+            // The entry loses its exclusive bit.
             long shared = PteCodec.swapShared(pte);
             ptes[from + i] = shared;
             ptes[to + i] = shared;
@@ -135,7 +159,13 @@ final class MapRuns extends PteRuns {
 
     // ---- first writes
 
-    /** Faults in and writes consecutive frames at empty PTEs of a writable VMA. Returns the number of pages. */
+    /**
+     * Simulates the first write to consecutive pages of a writable VMA, whose PTEs are empty. Returns the number of
+     * pages.
+     *
+     * @param page the frame for the first page; the following pages get the following frames
+     * @param value the data that is written to each page
+     */
     int populate(int mm, @VpnNo int va, int max, @PfnNo int page, int value) {
         int at = tables.index(mm, va);
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
@@ -144,19 +174,25 @@ final class MapRuns extends PteRuns {
         // The new PTE of every page, except for its PFN.
         long template = PteCodec.present(Ids.pfn(0), VmaFlags.prot(vma), mte, /* dirty= */ true);
         boolean canUseFastLoop = prepInitsTags && setPteAtMostInitsTags();
-        boolean tagged = mte && setPteInitsTags;
+        // The fast loop skips the hooks, so it must zero the tags and set PG_mte_tagged in their place.
+        boolean mustInitTags = mte && setPteInitsTags;
         int i = 0;
         while (i < count) {
             if (canUseFastLoop) {
-                long mapped = FrameWord.mapped(/* exclusive= */ true, /* dirty= */ false, value);
-                long word = tagged ? FrameWord.tagged(mapped) : mapped;
-                int populated = mapRun(ptes, at + i, count - i, template, frameWords, page + i, word);
-                if (tagged) {
+                long untaggedPage = FrameWord.mapped(/* exclusive= */ true, /* dirty= */ false, value);
+                long structPage = mustInitTags ? FrameWord.tagged(untaggedPage) : untaggedPage;
+                int populated = mapRun(ptes, at + i, count - i, template, frameWords, page + i, structPage);
+                if (mustInitTags) {
                     frames.zeroTags(Ids.pfn(page + i), populated);
                 }
                 i += countBatched(FastLoop.POPULATE, populated);
             }
-            if (i == count || !populateOne(mm, Ids.vpn(va + i), PteCodec.withPfn(template, Ids.pfn(page + i)), value)) {
+            if (i == count) {
+                break;
+            }
+            long pte = PteCodec.withPfn(template, Ids.pfn(page + i));
+            boolean populatedAnother = populateOne(mm, Ids.vpn(va + i), pte, value);
+            if (!populatedAnother) {
                 break;
             }
             i++;
@@ -178,6 +214,7 @@ final class MapRuns extends PteRuns {
             if (ptes[at + i] != PteCodec.NONE || frameWords[page + i] != FrameWord.UNUSED) {
                 return i;
             }
+            // The template has PFN 0, so advancing it sets the PFN.
             ptes[at + i] = PteCodec.advance(template, page + i);
             frameWords[page + i] = mapped;
         }

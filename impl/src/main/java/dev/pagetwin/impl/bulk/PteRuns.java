@@ -10,30 +10,33 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.Set;
 
 /**
- * The base class of the fast paths of {@link Bulk}: {@link MapRuns}, {@link ChangeRuns}, {@link ZapRuns},
- * {@link SwapOutRuns} and {@link SwapInRuns}. They write the arrays of PTEs and frames directly, instead of taking one
- * step per PTE.
+ * The base class of the fast paths that handle many PTEs at once: {@link MapRuns}, {@link ChangeRuns}, {@link ZapRuns},
+ * {@link SwapOutRuns} and {@link SwapInRuns}. {@link Bulk} uses them to run whole system calls. The simulated kernel
+ * normally takes one slow <em>step</em> for each PTE. A fast path instead writes the arrays of PTEs and frames
+ * directly.
  *
- * <p>A <em>run</em> is a sequence of consecutive ordinary PTEs within one {@link PageTables#BLOCK}. An
- * <em>ordinary</em> PTE is a swap entry, or maps an order-0 folio (for zap, one outside the swap cache). PMD mappings,
- * migration entries, the zero page and contpte blocks are not ordinary. A method processes one run and returns its
- * length. If that is 0, {@link Bulk} takes a single step instead. Most methods work alike:
+ * <p>Each call of a fast path processes one <em>run</em>, a sequence of consecutive ordinary PTEs, and returns its
+ * length. If that is 0, {@link Bulk} takes a single step instead. An <em>ordinary</em> PTE is a swap entry, or maps an
+ * order-0 folio. PMD mappings, migration entries, the zero page and contpte blocks are not ordinary. Most fast paths
+ * work alike:
  *
  * <ol>
  *   <li>They read once what cannot change during the run, such as the VMA flags and whether any page is pinned.
- *   <li>A <em>fast loop</em> handles PTEs of the most common form, with one comparison per page and without calling an
- *       arch hook. It runs only if the design's {@link Guarantee}s say that the hooks would do nothing.
- *   <li>Where the fast loop stops, a method named {@code ...One} handles one PTE with all checks and hooks, and the
- *       fast loop resumes. The run ends at the first PTE that this method refuses too.
- *   <li>They update the counters of the page tables once, for the whole run.
+ *   <li>A <em>fast loop</em> handles the most common case, without calling an arch hook. It runs only if the arch code
+ *       gives {@link Guarantee}s that the hooks would do nothing.
+ *   <li>Where the fast loop stops, a method such as {@code forkOne} or {@code zapOne} handles one PTE with all checks
+ *       and hooks, and the fast loop resumes. If that method refuses the PTE too, the run ends.
+ *   <li>They update the PTE counters. The page tables count the present PTEs and the swap entries in each block of
+ *       {@link PageTables#BLOCK} PTEs. A run never leaves its block, so one update suffices.
  * </ol>
  *
  * <p>The result equals that of the single steps, because no other thread runs meanwhile; {@code BulkTest} compares the
- * two. In all subclasses, {@code at} is an index into {@link #ptes}, and {@code max} is the most PTEs that the caller
- * wants processed.
+ * two. In all subclasses, {@code at} is an index into {@link #ptes}, and {@code max} limits the length of the run.
  */
 abstract class PteRuns {
+    /** The state of the simulated kernel. */
     final Core k;
+
     final PageTables tables;
     final Frames frames;
     final SwapMap swap;
@@ -44,7 +47,7 @@ abstract class PteRuns {
     /** The packed {@code struct page} of each frame: the array inside {@link #frames}. */
     final long[] frameWords;
 
-    /** Whether the {@code set_pte_at} hook may have an effect: the design lacks {@link Guarantee#SET_IDLE}. */
+    /** Whether the {@code set_pte_at} hook may have an effect. False if the arch code guarantees that it has none. */
     final boolean setPteHasEffect;
 
     /** Whether the {@code set_pte_at} hook does nothing but initialise tags: {@link Guarantee#SET_INITS_TAGS}. */
@@ -64,7 +67,7 @@ abstract class PteRuns {
         setPteInitsTags = guarantees.contains(Guarantee.SET_INITS_TAGS);
     }
 
-    /** Counts PTEs processed by a fast loop, and returns the argument. */
+    /** Adds {@code entries} to the statistic of PTEs that this fast loop has processed. Returns {@code entries}. */
     final int countBatched(FastLoop loop, int entries) {
         batchedPtes[loop.ordinal()] += entries;
         return entries;
@@ -76,7 +79,8 @@ abstract class PteRuns {
 
     /** The number of PTEs from {@code at} to the end of its {@link PageTables#BLOCK}, capped at {@code max}. */
     static int limitToBlock(int at, int max) {
-        return Math.min(PageTables.BLOCK - (at & (PageTables.BLOCK - 1)), max);
+        int offsetInBlock = at & (PageTables.BLOCK - 1);
+        return Math.min(PageTables.BLOCK - offsetInBlock, max);
     }
 
     /** Whether the PTE maps a page other than the zero page, and is not part of a contpte block. */
@@ -86,12 +90,20 @@ abstract class PteRuns {
 
     /** Whether the {@code set_pte_at} hook may have an effect for this PTE. */
     boolean needsSetPteHook(long pte, @PfnNo int pfn) {
-        return setPteHasEffect && (!setPteInitsTags || (PteCodec.exposesTags(pte) && !frames.tagged(pfn)));
+        if (!setPteHasEffect) {
+            return false;
+        }
+        if (!setPteInitsTags) {
+            // Nothing is known about what the hook does.
+            return true;
+        }
+        // The hook initialises tags only if the PTE gives access to them, and the page has none yet.
+        return PteCodec.exposesTags(pte) && !frames.tagged(pfn);
     }
 
     /**
-     * Whether the {@code set_pte_at} hook does nothing but, at most, initialise tags. It can then be skipped for a PTE
-     * without tag access, and for a page that is tagged already.
+     * Whether the {@code set_pte_at} hook either does nothing, or only initialises tags. It can then be skipped for a
+     * PTE without tag access, and for a page that is tagged already.
      */
     boolean setPteAtMostInitsTags() {
         return !setPteHasEffect || setPteInitsTags;

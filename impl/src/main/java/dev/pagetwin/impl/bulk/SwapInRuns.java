@@ -17,41 +17,40 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The fast paths for swapping pages in, by page faults or by swapoff. They reach the same state as the kernel's single
- * steps, but with less work. There are three levels, from the fastest:
+ * Speeds up the swap-in of many pages, by page faults or by swapoff. These methods reach the same state as the
+ * simulated kernel's ordinary code, but with less work. They skip those arch hooks that the arch code guarantees to
+ * have no effect. There are three levels, from the fastest:
  *
  * <ol>
- *   <li>{@code swapInUntagged} handles many slots without saved tags, and calls no hooks.
- *   <li>{@code swapInOne} handles one slot, and calls only the hooks that restore and free its tags.
- *   <li>{@link #swapIn} handles one slot of any kind, and calls all hooks.
+ *   <li>{@code swapInUntagged}, the <em>fast loop</em>, handles many slots whose pages had no memory tags to save at
+ *       swap-out. It calls no hooks.
+ *   <li>{@code swapInOne} handles one slot, and calls only the hooks that restore and free its saved tags.
+ *   <li>{@link #swapIn} handles one slot, even a slot that several PTEs share, and calls all hooks.
  * </ol>
  *
  * <p>{@link #swapInRun} uses the first two for a <em>run</em>: consecutive swap entries of one swap device, in VMAs
- * with equal flags. The <em>hooks</em> belong to the <em>design</em>, the architecture code under test. A hook is
- * skipped only if the design guarantees that it has no effect. <em>Saved tags</em> are the copy of a swapped-out page's
- * memory tags.
- *
- * <p>For example, take ten swap entries of which only the fourth has saved tags. The first level swaps in three pages
- * and stops. The second level swaps in the fourth page, and the first level goes on with the last six.
+ * with equal flags. For example, take ten swap entries of which only the fourth has saved tags. The fast loop swaps in
+ * three pages and stops. {@code swapInOne} swaps in the fourth page, and the fast loop goes on with the last six.
  *
  * <p>For speed, the code writes two inherited arrays directly. {@code ptes} has the PTEs of all address spaces, and
- * {@code at} is an index into it. {@code frameWords} has each frame's {@code struct page} as one long, which is {@code
- * FrameWord.UNUSED} for a free frame without stale flags.
+ * {@code at} is an index into it. {@code frameWords} has each frame's {@code struct page} as one long. A free frame may
+ * have flags left over from its last use. A run uses only free frames without such flags ({@code FrameWord.UNUSED}).
  */
 final class SwapInRuns extends PteRuns {
-    /** The allocation cursor of {@link #swapInRun}: no frame between its first frame and this one is free. */
-    private @PfnNo int frame = Ids.pfn(0);
+    /** Where {@link #swapInRun} looks for the next free frame. The frames that it has passed are all in use. */
+    private @PfnNo int frameCursor = Ids.pfn(0);
 
-    /** Tells which slots have no saved tags, or null if the design cannot tell. */
+    /** Tells which slots have no saved tags, or null if the arch code cannot tell. */
     private final @Nullable UntaggedSlots untaggedSlotFinder;
 
-    /** Whether the design guarantees that a swap-in needs only the hooks that restore and initialise tags. */
+    /** Whether the arch code guarantees that a swap-in needs only the hooks that restore and initialise tags. */
     private final boolean canSkipOtherHooks;
 
     SwapInRuns(Core k, Set<Guarantee> guarantees) {
         super(k, guarantees);
         boolean knowsUntaggedSlots = guarantees.contains(Guarantee.KNOWS_UNTAGGED_SLOTS);
         untaggedSlotFinder = knowsUntaggedSlots && k.arch instanceof UntaggedSlots store ? store : null;
+        // This guarantee says that reading a page from swap does nothing but restore its tags.
         canSkipOtherHooks = guarantees.contains(Guarantee.READ_ONLY_RESTORES);
     }
 
@@ -67,16 +66,19 @@ final class SwapInRuns extends PteRuns {
         byte vma = k.mms.vma(mm, va);
         // setPteAtMostInitsTags() means that the hook for setting a PTE does nothing but initialise a page's tags.
         boolean canBatch = canSkipOtherHooks && setPteAtMostInitsTags() && maySwapIn(mm, vma, fault);
-        frame = firstFrame;
+        frameCursor = firstFrame;
         if (!canBatch) {
             return 0;
         }
         int at = tables.index(mm, va);
-        // PTEs are counted in fixed groups. limitToBlock() ends the run with its group, so one update suffices below.
+        // The page tables keep counters for each block of 512 PTEs. The run stays within one block, so that one update
+        // of the counters suffices below.
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
         long firstEntry = ptes[at];
         // The new PTE of every page, except for its PFN.
         long template = k.mapping.swappedIn(mm, va, Ids.pfn(0));
+        // If the new PTEs give access to tags, even a page without saved tags needs a hook, which initialises its tags.
+        // That rules out the fast loop.
         boolean needsTagInit = setPteInitsTags && PteCodec.exposesTags(template);
         // A freed slot goes to the swap slot cache, if the kernel has one. Any swapoff turns that cache off.
         boolean toSlotCache = k.tuning.slotCache() && !swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF);
@@ -86,12 +88,13 @@ final class SwapInRuns extends PteRuns {
             int swappedIn = needsTagInit ? 0 : tryFastLoop(at + done, count - done, firstEntry, template, toSlotCache);
             if (swappedIn > 0) {
                 // Leave the cursor at the last frame that was used.
-                frame = Ids.pfn(frame + swappedIn - 1);
+                frameCursor = Ids.pfn(frameCursor + swappedIn - 1);
                 // countBatched() updates a statistic, and returns its second argument.
                 done += countBatched(FastLoop.SWAP_IN, swappedIn);
             } else {
-                long pte = PteCodec.withPfn(template, frame);
-                if (!swapInOne(mm, Ids.vpn(va + done), at + done, pte, needsTagInit, toSlotCache)) {
+                long pte = PteCodec.withPfn(template, frameCursor);
+                boolean handled = swapInOne(mm, Ids.vpn(va + done), at + done, pte, needsTagInit, toSlotCache);
+                if (!handled) {
                     break;
                 }
                 done++;
@@ -99,20 +102,21 @@ final class SwapInRuns extends PteRuns {
         }
         // The loop has written the raw arrays. Bring the counters and the range of mapped PFNs up to date.
         swap.countFreed(PteCodec.swapType(firstEntry), done, toSlotCache);
-        int framesExamined = Math.min(frame + 1, frameWords.length) - firstFrame;
+        // The cursor lies past the end of memory if no free frame was left.
+        int framesExamined = Math.min(frameCursor + 1, frameWords.length) - firstFrame;
         tables.widenPfnBounds(mm, firstFrame, framesExamined);
         tables.changedAll(at, firstEntry, template, done);
         return done;
     }
 
-    /** Runs the fast loop from the cursor {@link #frame}, if the design allows it. Returns the number of pages. */
+    /** Runs the fast loop from {@link #frameCursor}, if the arch code allows it. Returns the number of pages. */
     private int tryFastLoop(int at, int count, long firstEntry, long template, boolean toSlotCache) {
-        int max = Math.min(count, frameWords.length - frame);
+        int max = Math.min(count, frameWords.length - frameCursor);
         if (untaggedSlotFinder == null) {
             return 0;
         }
         return swapInUntagged(
-                ptes, at, max, firstEntry, template, frameWords, frame, swap, untaggedSlotFinder, toSlotCache);
+                ptes, at, max, firstEntry, template, frameWords, frameCursor, swap, untaggedSlotFinder, toSlotCache);
     }
 
     /**
@@ -147,14 +151,13 @@ final class SwapInRuns extends PteRuns {
                 // The slot is shared or in the swap cache.
                 return i;
             }
-            // Ask the design only about a slot outside that range. It says how many slots from there have no saved
-            // tags.
+            // For a slot outside the known range, ask how many slots from there on have no saved tags.
             if (slot < untaggedStart || slot >= untaggedEnd) {
                 untaggedStart = slot;
                 untaggedEnd = slot + untaggedSlotFinder.untaggedSlots(slot);
             }
             if (untaggedEnd == slot) {
-                // This slot may have saved tags, so it needs the hooks.
+                // The answer was 0. This slot may have saved tags, so it needs the hooks.
                 return i;
             }
             // The page is dirty, since its slot is freed and no copy in swap remains.
@@ -176,9 +179,11 @@ final class SwapInRuns extends PteRuns {
         if (!swap.isSole(slot)) {
             return false;
         }
-        frameWords[frame] = FrameWord.mapped(PteCodec.swapExclusive(ptes[at]), /* dirty= */ true, swap.data(slot));
-        k.arch.swapRestore(slot, frame);
-        if (needsTagInit && !FrameWord.isTagged(frameWords[frame])) {
+        boolean exclusive = PteCodec.swapExclusive(ptes[at]);
+        frameWords[frameCursor] = FrameWord.mapped(exclusive, /* dirty= */ true, swap.data(slot));
+        k.arch.swapRestore(slot, frameCursor);
+        if (needsTagInit && !FrameWord.isTagged(frameWords[frameCursor])) {
+            // No tags were restored, so this hook initialises them.
             k.arch.setPte(mm, va, pte);
         }
         ptes[at] = pte;
@@ -190,19 +195,19 @@ final class SwapInRuns extends PteRuns {
         return true;
     }
 
-    /** The last frame that {@link #swapInRun} examined. No frame between its first frame and this one is free. */
+    /** The last frame that {@link #swapInRun} examined. The frames that it passed before are all in use. */
     int lastFrame() {
-        return Math.min(frame, frameWords.length);
+        return Math.min(frameCursor, frameWords.length);
     }
 
-    /** Advances to the next free frame. Returns whether one exists and has no stale flags. */
+    /** Advances the cursor to the next free frame. Returns whether one exists and has no leftover flags. */
     private boolean advanceToFreeFrame() {
-        int at = frame;
-        while (at < frameWords.length && !FrameWord.isFree(frameWords[at])) {
-            at++;
+        int frame = frameCursor;
+        while (frame < frameWords.length && !FrameWord.isFree(frameWords[frame])) {
+            frame++;
         }
-        frame = Ids.pfn(at);
-        return at < frameWords.length && frameWords[at] == FrameWord.UNUSED;
+        frameCursor = Ids.pfn(frame);
+        return frame < frameWords.length && frameWords[frame] == FrameWord.UNUSED;
     }
 
     /**
@@ -213,7 +218,7 @@ final class SwapInRuns extends PteRuns {
         return fault ? permitsReadFault(mm, vma) : !k.calls.writeLocked(mm);
     }
 
-    /** Whether a private read fault may start in a VMA with these flags. */
+    /** Whether a read fault may start: the VMA with these flags is private and readable, and mmap_lock is free. */
     private boolean permitsReadFault(int mm, byte vma) {
         // A guard returns the reason for a rejection, or null if there is none.
         return VmaFlags.mapped(vma)
@@ -231,9 +236,11 @@ final class SwapInRuns extends PteRuns {
     }
 
     /**
-     * Reads a slot into a free frame and maps it. The page leaves the swap cache if the swap count drops to 0. The
-     * swap-in never has to wait for tags, because the new page has tag storage and nobody holds its
-     * {@code PG_mte_lock}.
+     * Reads a slot into a free frame and maps it. The page leaves the swap cache if the swap count drops to 0.
+     *
+     * <p>An ordinary swap-in may have to wait until memory is reserved for the page's tags, or until another task has
+     * initialised them. Neither happens here. This class is used only if every frame has memory for its tags, and no
+     * other task knows the new page.
      *
      * @param fault true for a page fault, false for swapoff
      */

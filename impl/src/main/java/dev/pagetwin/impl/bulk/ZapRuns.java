@@ -10,10 +10,14 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
 /**
- * The fast path of {@link Bulk} for {@code zap_pte_range}. To <em>zap</em> a PTE is to clear it and release its page or
- * swap slot. This class handles a <em>run</em> of similar PTEs directly in the raw PTE array; {@link PteRuns} describes
- * the scheme. The <em>fast loop</em> calls no arch hook. Where it stops, one PTE is zapped with the hooks, and then the
- * fast loop goes on.
+ * Speeds up {@code zap_pte_range} for {@link Bulk}, which runs whole system calls. To <em>zap</em> a PTE is to clear it
+ * and release its page or swap slot. This class zaps a <em>run</em> of consecutive similar PTEs at once.
+ *
+ * <p>Most PTEs are handled by a <em>fast loop</em>, which calls no arch hook. Where it stops, one PTE is zapped with
+ * the hooks, and then the fast loop goes on.
+ *
+ * <p>The code works directly on two inherited arrays. {@code ptes} has the PTEs of all address spaces, and {@code at}
+ * is an index into it. {@code frameWords} has each frame's {@code struct page} as one long.
  */
 final class ZapRuns extends PteRuns {
     /** Whether the hook for zapping a PTE does nothing. */
@@ -27,25 +31,37 @@ final class ZapRuns extends PteRuns {
 
     ZapRuns(Core k, Set<Guarantee> guarantees) {
         super(k, guarantees);
+        // offsets() is the size of the file in pages.
         hasFile = k.geometry.offsets() > 0;
         zapHookIsNoOp = guarantees.contains(Guarantee.ZAP_IDLE);
         freeClearsFlags = guarantees.contains(Guarantee.FREE_CLEARS_FLAGS);
     }
 
-    /** Zaps PTEs and releases their pages or slots. Returns the number zapped. */
+    /**
+     * Zaps up to {@code max} PTEs from {@code va}. They are all present or all swap entries, like the first PTE.
+     * Returns the number zapped. If that is 0, the caller must zap the first PTE in the ordinary, slow way.
+     */
     int zap(int mm, @VpnNo int va, int max) {
         int at = tables.index(mm, va);
+        // The page tables keep counters for each block of 512 PTEs. The run stays within one block, so that one update
+        // of the counters suffices below.
         int count = limitToBlock(at, max);
         boolean anyPins = !k.mms.noPins();
         long firstPte = ptes[at];
         boolean swapped = PteCodec.isSwap(firstPte);
+        // wordsHoldAllState() means that no page is pinned or has a migration destination, which the fast loop could
+        // not see in frameWords.
         boolean canUseFastLoop = !swapped && !anyPins && zapHookIsNoOp && frames.wordsHoldAllState();
         int i = 0;
         while (i < count) {
+            // A "simple" present PTE maps neither the zero page nor a part of a contpte block.
             if (canUseFastLoop && isSimplePresent(ptes[at + i])) {
-                i += countBatched(FastLoop.ZAP, zapPresentRun(ptes, at + i, count - i, frameWords, freeClearsFlags));
+                int zapped = zapPresentRun(ptes, at + i, count - i, frameWords, /* freesPages= */ freeClearsFlags);
+                // countBatched() updates a statistic, and returns its second argument.
+                i += countBatched(FastLoop.ZAP, zapped);
             }
-            if (i == count || !zapOne(mm, Ids.vpn(va + i), at + i, swapped, anyPins)) {
+            boolean zappedAnother = i < count && zapOne(mm, Ids.vpn(va + i), at + i, swapped, anyPins);
+            if (!zappedAnother) {
                 break;
             }
             i++;
@@ -56,11 +72,12 @@ final class ZapRuns extends PteRuns {
     }
 
     /**
-     * The fast loop: clears PTEs of one {@link PteCodec#kind} that map shared anonymous pages. Returns their number.
+     * The fast loop: clears PTEs that map order-0 pages outside the swap cache. Returns their number.
      *
-     * @param freesPages whether it also handles pages with one mapping, because freeing them needs no hook
+     * @param freesPages whether pages can be freed without a hook; if not, the loop stops at a page's last mapping
      */
     private int zapPresentRun(long[] ptes, int at, int count, long[] frameWords, boolean freesPages) {
+        // The PTE bits that must be equal throughout the loop: valid, PROT_NONE, special and contiguous.
         long kind = PteCodec.kind(ptes[at]);
         for (int i = 0; i < count; i++) {
             long pte = ptes[at + i];
@@ -68,13 +85,13 @@ final class ZapRuns extends PteRuns {
                 return i;
             }
             int pfn = PteCodec.pfn(pte);
-            long page = frameWords[pfn];
-            if (freesPages && FrameWord.isSole(page)) {
+            long structPage = frameWords[pfn];
+            if (freesPages && FrameWord.isSole(structPage)) {
                 // This was the only mapping, so the page is freed.
                 frameWords[pfn] = FrameWord.UNUSED;
-            } else if (FrameWord.isShared(page) && !(hasFile && k.cache.holds(Ids.pfn(pfn)))) {
+            } else if (FrameWord.isShared(structPage) && !isShmemPage(pfn)) {
                 // Other mappings remain. Drop one reference and one mapping.
-                frameWords[pfn] = FrameWord.unshared(page);
+                frameWords[pfn] = FrameWord.unshared(structPage);
             } else {
                 return i;
             }
@@ -83,8 +100,13 @@ final class ZapRuns extends PteRuns {
         return count;
     }
 
+    private boolean isShmemPage(int pfn) {
+        return hasFile && k.cache.holds(Ids.pfn(pfn));
+    }
+
     /**
-     * Zaps one PTE. Returns false, changing nothing, if it is not ordinary or not of the run's kind.
+     * Zaps one PTE. Returns false, changing nothing, if the PTE does not belong to the run. A run consists either of
+     * swap entries, or of simple present PTEs that map order-0 pages outside the swap cache.
      *
      * @param swapped whether the run consists of swap entries
      * @param anyPins whether any page is pinned
@@ -101,14 +123,14 @@ final class ZapRuns extends PteRuns {
         }
         ptes[at] = PteCodec.NONE;
         if (anyPins) {
-            // A page that was pinned here is no longer at the address of its pin.
+            // If a page was pinned through this address, record that it is no longer mapped here.
             k.mms.displacePin(mm, va);
         }
         if (swapped) {
             k.zap.freeSwapAndCache(swap.slot(pte));
         } else {
             @PfnNo int pfn = PteCodec.pfn(pte);
-            // Only a shmem page needs the dirty bit, since its content outlives the PTE.
+            // A shmem page stays in the page cache, so it must inherit the PTE's dirty bit.
             boolean keepsDirty = PteCodec.isDirty(pte) && k.cache.holds(pfn);
             boolean wasLastReference = frames.drop(pfn, keepsDirty);
             if (wasLastReference) {

@@ -17,8 +17,9 @@ import java.util.Objects;
  * <em>pin</em> is a reference that {@code pin_user_pages} has taken on the page at an address. The machine has at most
  * one file, a shmem file, which all shared VMAs map.
  *
- * <p>There are no VMA objects. Each virtual page has the flags of its VMA, and its offset in the shmem file if the VMA
- * is shared. These arrays, like the arrays of PTEs and pins, are indexed by {@code mm * pagesPerMm + va}.
+ * <p>There are no VMA objects. Instead, arrays record for each virtual page the flags of its VMA and, in a shared VMA,
+ * its offset in the shmem file. These arrays, like the arrays of PTEs and pins, are indexed by
+ * {@code mm * pagesPerMm + va}.
  *
  * <p>For example, with 8 pages in each address space, page 3 of address space 1 has the index 11. {@code vmas[11]}
  * holds its VMA flags, {@code ptes[11]} its PTE, and element 11 of {@code pins} the page that was pinned through this
@@ -271,13 +272,13 @@ public final class AddressSpaces {
     /** {@code set_pmd_at}, for an empty or PMD-mapped range. A PMD is encoded as the PTE of its first page. */
     public void setPmd(int mm, @VpnNo int first, long pmd) {
         tables.setPmd(mm, first, 1 << pmdOrder, pmd);
-        setPmdMapped(mm, first, true);
+        setPmdMapped(mm, first, /* value= */ true);
     }
 
     /** {@code pmdp_huge_clear_flush}: leaves the range with empty PTEs. */
     public void clearPmd(int mm, @VpnNo int first) {
         tables.setPmd(mm, first, 1 << pmdOrder, PteCodec.NONE);
-        setPmdMapped(mm, first, false);
+        setPmdMapped(mm, first, /* value= */ false);
     }
 
     /**
@@ -291,9 +292,9 @@ public final class AddressSpaces {
     /** {@code ptep_set_access_flags} or its PMD equivalent: upgrades access to the same page. */
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
         if (isPmdMapped(mm, va)) {
-            // A PMD is given as the PTE of its first page. The distance is 0 or negative, so this moves the PTE's PFN
-            // back.
-            long pteOfFirstPage = PteCodec.advance(pte, pmdStart(va) - va);
+            // setPmd() wants the PTE of the huge page's first page, so move the PFN back to that page.
+            int pagesFromStart = va - pmdStart(va);
+            long pteOfFirstPage = PteCodec.advance(pte, -pagesFromStart);
             setPmd(mm, pmdStart(va), pteOfFirstPage);
         } else {
             tables.setAccessFlags(mm, va, pte);
@@ -310,9 +311,9 @@ public final class AddressSpaces {
      * and dirty bits itself: it faults unless the PTE is young already and, for a write, dirty already.
      */
     public boolean permits(int mm, @VpnNo int va, boolean write) {
-        long word = ptes[mm * pagesPerMm + va];
-        boolean isWritableAndDirty = PteCodec.permits(word);
-        return PteCodec.isYoung(word) && (write ? isWritableAndDirty : PteCodec.isValid(word));
+        long pte = ptes[mm * pagesPerMm + va];
+        boolean isWritableAndDirty = PteCodec.permits(pte);
+        return PteCodec.isYoung(pte) && (write ? isWritableAndDirty : PteCodec.isValid(pte));
     }
 
     /** A hardware read: marks the PTE or PMD young. */
@@ -343,7 +344,8 @@ public final class AddressSpaces {
      * the bits. If the CPU would fault again, the page table code has a bug, which is thrown as a {@link RepError}.
      */
     private void faultToSetYoungOrDirty(int mm, @VpnNo int va, boolean write) {
-        if (!resolveFlagFault(mm, va, write)) {
+        boolean resolved = resolveFlagFault(mm, va, write);
+        if (!resolved) {
             throw new RepError(
                     "va " + va + ": a CPU that cannot set the flags faults again after ptep_set_access_flags");
         }
@@ -409,9 +411,9 @@ public final class AddressSpaces {
     }
 
     /**
-     * Counts the PMDs that refer to the folio with this head page. The extra loop conditions only save time: there may
-     * be no PMDs at all, and {@code mayMap} is false if the folio lies outside the range of PFNs that an address space
-     * has ever mapped.
+     * Counts the PMDs that refer to the folio with this head page, by walking {@link #pmdBitmap}. Two tests in the loop
+     * conditions only save time. {@code pmdCount > 0} skips the walk if there are no PMDs. {@code mayMap} skips an
+     * address space if the folio lies outside the range of PFNs that it has ever mapped.
      */
     private int countPmdsOf(@PfnNo int head, boolean withMigrationEntries) {
         int pmds = 0;
@@ -431,7 +433,7 @@ public final class AddressSpaces {
         return pmds;
     }
 
-    /** Whether the PTE maps the page {@code head} or, if such entries count, is a migration entry for that page. */
+    /** Whether the PTE maps the page {@code head}. With {@code withMigrationEntries}, a migration entry counts too. */
     private static boolean refersTo(long pte, @PfnNo int head, boolean withMigrationEntries) {
         boolean maps = PteCodec.isPresent(pte) && PteCodec.pfn(pte) == head;
         if (maps) {
@@ -501,7 +503,7 @@ public final class AddressSpaces {
         return false;
     }
 
-    /** The last page of every address space. */
+    /** The number of the last virtual page, which is the same in all address spaces. */
     public @VpnNo int lastVa() {
         return Ids.vpn(pagesPerMm - 1);
     }

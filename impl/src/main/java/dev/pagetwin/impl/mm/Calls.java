@@ -9,37 +9,38 @@ import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
 
 /**
- * The system call or page fault that is in progress in each address space, at most one. A call that takes several steps
- * keeps its local variables here between them. A <em>step</em> is a piece of kernel code that runs without
- * interruption, such as copying one PTE. {@code mm} is the number of an address space, and addresses are page numbers.
+ * Remembers the system call or page fault that is in progress in each address space. Both are named <em>calls</em>
+ * here, and an address space has at most one. A call may take several <em>steps</em>, pieces of kernel code that run
+ * without interruption, such as copying one PTE. Between its steps, the call keeps its local variables here.
+ * {@code mm} is the number of an address space, and addresses are page numbers.
  *
  * <p>Each field is an array indexed by address space. The kinds of call share the fields, like the members of a C
- * union. The methods under "transitions" write the fields, one method for each kind of call. The methods under
- * "queries" read them, so two queries may read the same field. Unused fields are 0, because the checker compares saved
- * copies of the kernel's state (snapshots) byte by byte.
+ * union. Each kind has a method that writes its fields, and queries that read them, so two queries may read the same
+ * field. Unused fields are 0, because the checker compares saved copies of the kernel's state (snapshots) byte by byte.
  *
  * <p>These are the fields that each kind of call uses, and what they then hold:
  *
  * <pre>
- * kind          va         lastOrNext  page         sourceOrBlock  flag          other fields
- * ZAPPING       first PTE  last PTE                                              reason
- * FORKING       next PTE                                                         child
- * PROTECTING    next PTE   last PTE                                tag progress
- * MOVING        old start  next PTE                                rollingBack   to, lenOrTries, size
- * COPYING       fault                  the copy     the original   unshare
- * SWAPPING_IN   fault                  page, if any                bypass        slot
- * INSTALLING    fault                  page                                      slot
- * COLLAPSING    first PTE  last PTE    new folio                   copied
- * POKING                               page
- * RESERVING     fault                  page         block          allocating    lenOrTries
+ * kind         the call       va         lastOrNext  page       sourceOrBlock  flag          other fields
+ * ZAPPING      munmap etc.    first PTE  last PTE                                            reason
+ * FORKING      fork           next PTE                                                       child
+ * PROTECTING   mprotect       next PTE   last PTE                              tag clearing
+ * MOVING       mremap         old start  next PTE                              rollingBack   to, lenOrTries, size
+ * COPYING      COW fault      address                the copy   the original   unshare
+ * SWAPPING_IN  swap fault     address                page, or -1               bypass        slot
+ * INSTALLING   its last part  address                page                                    slot
+ * COLLAPSING   THP collapse   first PTE  last PTE    new folio                 copied
+ * POKING       ptrace write                          page
+ * RESERVING    tag fault      address                page       block          allocating    lenOrTries
  * </pre>
  *
  * <p>For example, {@link #fork} records the child and the next PTE to copy. Each later step of the fork reads them with
  * {@link #child} and {@link #va}, copies that PTE, and calls {@code fork} again with the address of the following PTE.
  * After the last PTE, it calls {@link #end} instead.
  *
- * <p>A <em>zap</em> clears the PTEs of a range, for munmap, exit or {@code MADV_DONTNEED}. To <em>reserve</em> a tag
- * storage block is to empty it of data, so that it can hold the memory tags of a page.
+ * <p>A <em>zap</em> clears the PTEs of a range, for munmap, exit or {@code MADV_DONTNEED}. On some machines, the memory
+ * for a page's tags, a <em>tag storage block</em>, holds ordinary data until it is needed. A "tag fault" then
+ * <em>reserves</em> the block, by migrating that data away.
  */
 public final class Calls {
     /** The maximum number of attempts to reserve a tag storage block. */
@@ -59,7 +60,7 @@ public final class Calls {
     private static final CallKind[] CALL_KINDS = CallKind.values();
     private static final ZapReason[] ZAP_REASONS = ZapReason.values();
 
-    // The 0 of an unused field, in each unit. These differ from Ids.NO_PFN and its like, which are -1.
+    // The 0 of an unused field, for each type of number. These differ from Ids.NO_PFN and its like, which are -1.
     private static final @PfnNo int UNUSED_PFN = Ids.pfn(0);
     private static final @SlotNo int UNUSED_SLOT = Ids.slot(0);
     private static final @VpnNo int UNUSED_VPN = Ids.vpn(0);
@@ -123,7 +124,7 @@ public final class Calls {
         size = new int[mmCount];
     }
 
-    // ---- transitions
+    // ---- recording a call
 
     /** Ends the call in progress. */
     public void end(int mm) {
@@ -189,8 +190,9 @@ public final class Calls {
     }
 
     /**
-     * Records a debugger's write to memory tags ({@code PTRACE_POKEMTETAGS}), which has a reference on the page {@code
-     * held}.
+     * Records a debugger's write to memory tags ({@code PTRACE_POKEMTETAGS}).
+     *
+     * @param held the page that is written, on which the call has a reference
      */
     public void poke(int mm, @PfnNo int held) {
         begin(mm, CallKind.POKING, UNUSED_VPN);
@@ -256,7 +258,7 @@ public final class Calls {
         flag[mm] = toFlag(copied);
     }
 
-    /** Replaces the call in progress with one of this kind, whose other fields are all 0. */
+    /** Replaces the call in progress with a call of this kind at the address {@code at}. Zeroes all other fields. */
     private void begin(int mm, CallKind callKind, @VpnNo int at) {
         if (is(mm, CallKind.FORKING)) {
             forksInProgress--;
@@ -343,7 +345,7 @@ public final class Calls {
         return is(mm, CallKind.PROTECTING) && flag[mm] == CLEARING_TAGS;
     }
 
-    /** Whether an mprotect has found its next page untagged, and holds only the page table lock so far. */
+    /** Whether an mprotect has found its next page untagged, and holds the page table lock, but is not clearing yet. */
     public boolean sawUntagged(int mm) {
         return is(mm, CallKind.PROTECTING) && flag[mm] == SAW_UNTAGGED;
     }
@@ -461,7 +463,8 @@ public final class Calls {
 
     /** Whether each field is within the geometry. {@link #lastOrNext} and {@link #page} may also be -1, for "none". */
     private boolean argumentsAreInRange(int mm, Geometry geometry) {
-        // A reservation uses lenOrTries for its failed attempts. An mremap's length may be the whole address space.
+        // The limits are exclusive. lenOrTries holds the failed attempts of a reservation, or else the length of an
+        // mremap, which may be the whole address space.
         int lenLimit = is(mm, CallKind.RESERVING) ? MAX_TRIES : geometry.vas() + 1;
         boolean isFlagValid = flag[mm] == 0 || flag[mm] == 1 || sawUntagged(mm);
         return isIndex(va[mm], geometry.vas())
@@ -568,8 +571,8 @@ public final class Calls {
     public void load(Snapshot.Reader in) {
         for (int mm = 0; mm < kind.length; mm++) {
             CallKind saved = CALL_KINDS[in.getByte()];
-            // begin() updates the count of forks, and zeroes the fields. If the kind is unchanged, the count is right
-            // already, and the fields are either 0 already or overwritten below.
+            // If the kind changes, begin() updates the count of forks and zeroes the fields. Otherwise neither is
+            // needed: the fields of NONE are 0 already, and the fields of other kinds are overwritten below.
             if (!is(mm, saved)) {
                 begin(mm, saved, UNUSED_VPN);
             }

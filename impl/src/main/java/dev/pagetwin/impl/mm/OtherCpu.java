@@ -7,32 +7,30 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.function.LongSupplier;
 
 /**
- * Simulates, without a second thread, another CPU that makes one access to a page in the middle of one step. The access
- * is a load or a store, for which hardware marks the PTE, or a lockless read of the PTE, as in GUP-fast.
+ * Simulates a race between the kernel and another CPU, without a second thread. The kernel runs one <em>step</em>, a
+ * short operation such as changing a PTE. The other CPU makes one access to one page: either a load or store, for which
+ * hardware marks the PTE young or dirty, or a lockless read of the PTE, as in GUP-fast ({@code RacingAccess.GUP}).
  *
- * <p>{@link PageTables} calls this class before each read and write of a PTE. This class counts the relevant reads or
- * writes, and acts just before the n-th, where n is the constructor's {@code number}. That point is the <em>moment</em>
- * of the race, as the specification's {@code PteRace} defines it. There are three cases:
+ * <p>One of the two parties starts first. At a chosen <em>moment</em> it is suspended, and the other, the <em>inner
+ * party</em>, runs to its end. To find the moment, {@link PageTables} calls this class before each read and write of a
+ * PTE. This class counts the reads or the writes, and the moment comes just before the n-th, where n is the
+ * constructor's {@code number}. If the first party ends sooner, the inner party simply runs after it.
  *
- * <ul>
- *   <li>For a load or store, the count is of the step's reads of the PTE, or with {@code beforeWrite} of its writes.
- *       When the moment comes, hardware marks the PTE young or dirty.
- *   <li>For a lockless reader with {@code beforeWrite}, the count is of the step's writes to the PTE's contpte block.
- *       When the moment comes, the step is suspended, and the whole reader runs.
- *   <li>A lockless reader without {@code beforeWrite} starts before the step, and the count is of the reader's own
- *       reads. When the moment comes, the reader is suspended, and the whole step runs.
- * </ul>
- *
- * <p>So in each case an outer party starts first, and an <em>inner party</em> interrupts it. If the outer party ends
- * before the moment comes, the inner party simply runs after it.
+ * <pre>
+ * access         beforeWrite  starts first  inner party  what is counted
+ * load or store  false        the step      the access   the step's reads of the PTE
+ * load or store  true         the step      the access   the step's writes of the PTE
+ * lockless read  true         the step      the reader   the step's writes to the PTE's contpte block
+ * lockless read  false        the reader    the step     the reader's reads of any PTE
+ * </pre>
  *
  * <p>For example, with a store, {@code beforeWrite} and the number 1, hardware dirties the PTE just before the step
  * first writes it. A step that has read the PTE earlier, and now stores a value computed from that read, loses the
  * dirty bit.
  *
- * <p>A <em>step</em> is one operation of the simulated kernel. A <em>contpte block</em> is an aligned group of PTEs
- * that share a TLB entry. The lockless reader, {@code RacingAccess.GUP}, reads the whole block to gather its young and
- * dirty bits, and starts again if the block changes meanwhile. The <em>listener</em> passes events to the checker.
+ * <p>A <em>contpte block</em> is an aligned group of PTEs that share a TLB entry. The lockless reader reads the whole
+ * block to gather its young and dirty bits, and starts again if the block changes meanwhile. The <em>listener</em>
+ * passes events to the checker.
  */
 public final class OtherCpu {
     /**
@@ -117,8 +115,8 @@ public final class OtherCpu {
     }
 
     /**
-     * Whether the moment came. If not, there were fewer reads or writes than {@code number}, so a race with a higher
-     * number would not overlap either.
+     * Whether the moment came, so that one party interrupted the other. If not, there were fewer reads or writes than
+     * {@code number}, and the caller need not try a higher number.
      */
     public boolean overlapped() {
         return countdown == 0;
@@ -214,7 +212,7 @@ public final class OtherCpu {
         try {
             readLockless();
         } catch (ReaderWaits e) {
-            // The reader would finish after the step. A race with a later moment covers that outcome.
+            // A real reader would spin until the step goes on. The race with a higher number tests what it reads then.
         }
         readerBudget = 0;
     }
@@ -241,8 +239,8 @@ public final class OtherCpu {
     }
 
     /**
-     * Tells the listener a value that a PTE holds during the race. A lockless reader's result is judged against these
-     * values, so other accesses report nothing.
+     * Tells the listener a value that a PTE holds during the race. The checker needs these values only to judge what a
+     * lockless reader returns, so nothing is reported for a load or store.
      */
     private void reportPte(int address) {
         HardwareListener listener = tables.listener();

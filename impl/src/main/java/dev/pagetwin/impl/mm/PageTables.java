@@ -16,11 +16,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>The public accessors, such as {@link #get} and {@link #set}, are what core mm calls. An architecture may
- *       override them, as arm64's contpte does. Each includes the TLB flush that its caller in Linux
- *       would do.
+ *       override them, as arm64's contpte does. In Linux, the caller of an accessor flushes the TLB. Here, the accessor
+ *       does that itself.
  *   <li>The protected primitives {@link #word}, {@link #write}, {@link #exchange} and {@link #compareAndExchange}
- *       access one raw PTE, and tell the hardware listener of each write. To test races, the checker can attach an
- *       {@link OtherCpu}, which may set a young or dirty bit just before one of these accesses.
+ *       access one raw PTE. To test races, the checker can attach an {@link OtherCpu}, which may set a young or dirty
+ *       bit just before one of these accesses.
  * </ul>
  *
  * <p>A <em>word</em> is a raw 64-bit PTE as it is stored, in the format of {@link PteCodec}. A PTE is addressed by the
@@ -28,16 +28,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code All} acts on {@code count} consecutive PTEs, like Linux's {@code *_ptes} functions.
  *
  * <p>For example, with 8 pages in each address space, the PTE of {@code mm} 1 and {@code va} 3 is {@code words[11]}.
- * {@code set(1, 3, pte)} stores it through {@link #write}, which also keeps two search aids up to date:
- * {@link #counts}, with which a scan skips empty ranges, and the range of PFNs that the address space has mapped, with
- * which an rmap walk skips address spaces.
+ * Each write also updates two search aids. {@link #counts} lets a scan skip empty ranges. {@link #lowestPfn} and
+ * {@link #highestPfn} let an rmap walk skip address spaces.
  *
- * <p>With <em>contpte</em>, an aligned group of PTEs that map consecutive pages, a <em>contpte block</em>, is
- * <em>folded</em> into one TLB entry by setting {@code PTE_CONT} in each PTE. This class never folds. A <em>step</em>
- * is one operation of the simulated kernel, such as a page fault.
+ * <p>The model has no TLB. The methods named {@code flushed} only report a flush to the <em>listener</em>, which also
+ * hears of each PTE write. From these reports, the checker tests that the architecture's rules are obeyed.
  *
- * <p>The model has no TLB. A flush is only reported to the {@link HardwareListener}, through which the checker tests
- * the architecture's rules. That is all that the {@code flushed} methods do.
+ * <p>With <em>contpte</em>, an aligned group of PTEs that map consecutive pages is a <em>contpte block</em>. A subclass
+ * <em>folds</em> a block into one TLB entry by setting {@code PTE_CONT} in each PTE. This class never folds. A
+ * <em>step</em> is one operation of the simulated kernel, such as a page fault.
  */
 public class PageTables {
     /** Flag for {@link #clearYoungDirtyAll}: clear the young bit. */
@@ -65,7 +64,7 @@ public class PageTables {
     private final long[] words;
 
     /**
-     * How many PTEs of each <em>kind</em> (present, swap entry, migration entry and so on) each counting block has. A
+     * For each counting block, the number of its PTEs of each <em>kind</em>: present, swap entry or migration entry. A
      * search for one kind can thus skip the blocks that have no such PTE.
      */
     private final PteCounts counts;
@@ -171,9 +170,9 @@ public class PageTables {
     }
 
     /**
-     * How often a valid, young PTE has been overwritten while another CPU was racing with the step. A subclass compares
-     * this count before and after it ages PTEs, to learn whether it has cleared a young bit that the other CPU had just
-     * set.
+     * How often a valid, young PTE has been overwritten while another CPU was racing with the step. A subclass reads
+     * this count before and after it clears young bits. If the count has grown, some PTE was young when it was written,
+     * perhaps because the other CPU had just accessed its page.
      */
     protected final int racedYoungWrites() {
         return racedYoungWrites;
@@ -250,7 +249,7 @@ public class PageTables {
         boolean areBothValid = PteCodec.isValid(oldValue) && PteCodec.isValid(next);
         if (areBothValid && !PteCodec.isSamePage(oldValue, next)) {
             write(mm, va, PteCodec.NONE);
-            flushed(mm, va, 1);
+            flushed(mm, va, /* count= */ 1);
         }
     }
 
@@ -294,7 +293,7 @@ public class PageTables {
     /** {@code ptep_clear_flush}: clears a PTE of any kind, and returns it with the flags that it had at that moment. */
     public long getAndClear(int mm, @VpnNo int va) {
         long pte = exchange(mm, va, PteCodec.NONE);
-        flushed(mm, va, 1);
+        flushed(mm, va, /* count= */ 1);
         // A PTE can encode "dirty" in several ways. canonical() picks one, so that equivalent PTEs are equal.
         return PteCodec.canonical(pte);
     }
@@ -303,7 +302,7 @@ public class PageTables {
     public void set(int mm, @VpnNo int va, long pte) {
         breakFor(mm, va, pte);
         write(mm, va, pte);
-        flushed(mm, va, 1);
+        flushed(mm, va, /* count= */ 1);
     }
 
     /** {@code set_ptes}: maps two or more consecutive pages at empty PTEs. */
@@ -340,7 +339,7 @@ public class PageTables {
      */
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
         update(mm, va, oldValue -> PteCodec.withFlagsOf(pte, oldValue));
-        flushed(mm, va, 1);
+        flushed(mm, va, /* count= */ 1);
     }
 
     /**
@@ -404,7 +403,7 @@ public class PageTables {
     /** {@code ptep_clear_flush_young}. */
     protected void clearFlushYoung(int mm, @VpnNo int va) {
         update(mm, va, PteCodec::mkOld);
-        flushed(mm, va, 1);
+        flushed(mm, va, /* count= */ 1);
     }
 
     /** Whether contpte is enabled, so that young and dirty may apply to a whole block. */
@@ -494,10 +493,12 @@ public class PageTables {
     }
 
     /**
-     * Updates the counters after a caller has written {@link #words} directly, as the loops over many PTEs do for
-     * speed. The caller has changed {@code count} PTEs, all in the counting block around {@code index}, from the kind
-     * of {@code oldValue} to the kind of {@code newValue}. The caller must also pass newly mapped PFNs to {@link
-     * #widenPfnBounds}.
+     * Updates {@link #counts} after a caller has changed {@code count} PTEs directly in {@link #words}, for speed. The
+     * caller must also pass newly mapped PFNs to {@link #widenPfnBounds}.
+     *
+     * @param index the index of one of the PTEs; all must lie in the same counting block
+     * @param oldValue any PTE of the kind that they had before
+     * @param newValue any PTE of the kind that they have now
      */
     public final void changedAll(int index, long oldValue, long newValue, int count) {
         counts.changeKind(index, PteCounts.kind(oldValue), PteCounts.kind(newValue), count);

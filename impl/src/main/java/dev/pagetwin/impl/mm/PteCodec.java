@@ -13,9 +13,10 @@ import org.apiguardian.api.API;
  * calls that present. Here, <em>present</em> is narrower, and excludes the shared zero page. A PTE is <em>valid</em> if
  * hardware may use it, which means mapped and not PROT_NONE.
  *
- * <p><b>Dirty.</b> A PTE has two dirty states. Software sets the DIRTY bit. Hardware instead clears RDONLY, on the
- * first write through a writable PTE, which is a PTE with DBM (dirty bit modifier). So a writable PTE has RDONLY for as
- * long as it is clean. {@link #canonical} makes the two states agree, so that PTEs can be compared with {@code ==}.
+ * <p><b>Dirty.</b> A PTE can be dirty in two ways. Software sets the DIRTY bit, whereas hardware clears the RDONLY bit.
+ * So RDONLY does not tell whether a PTE is writable; the DBM bit (dirty bit modifier) does. A writable PTE starts with
+ * both DBM and RDONLY, and hardware clears RDONLY on the first write. {@link #canonical} makes the software and
+ * hardware states agree, so that PTEs can be compared with {@code ==}.
  *
  * <p>These are the usual combinations of the three bits:
  *
@@ -48,8 +49,8 @@ import org.apiguardian.api.API;
  *   <tr><td>53, 54</td><td>PXN, UXN: execute-never</td></tr>
  *   <tr><td>55</td><td>software: dirty</td></tr>
  *   <tr><td>56</td><td>software: special, not refcounted. Used only for the zero page, with PFN 0</td></tr>
- *   <tr><td>58</td><td>software: PROT_NONE, present though not valid</td></tr>
- *   <tr><td>60</td><td>software: fault on access, PROT_NONE until the page has tag storage</td></tr>
+ *   <tr><td>58</td><td>software: PROT_NONE, mapped though not valid</td></tr>
+ *   <tr><td>60</td><td>software: fault on access, PROT_NONE until memory is reserved for the page's tags</td></tr>
  * </table>
  *
  * <table>
@@ -63,9 +64,9 @@ import org.apiguardian.api.API;
  * <table>
  *   <caption>A migration entry: a swap entry with a reserved type</caption>
  *   <tr><th>bits</th><th>meaning</th></tr>
- *   <tr><td>7..3</td><td>type: 29 to be remapped read-only, 30 the same and exclusive, 31 writable</td></tr>
+ *   <tr><td>7..3</td><td>type: 29 read-only, 30 read-only and exclusive, 31 writable</td></tr>
  *   <tr><td>43..8</td><td>page frame number</td></tr>
- *   <tr><td>44</td><td>reserved for the young bit; a PTE is young when it is remapped</td></tr>
+ *   <tr><td>44</td><td>unused: reserved for the young bit, but a remapped PTE is always young here</td></tr>
  *   <tr><td>45</td><td>the PTE that it replaces was dirty</td></tr>
  * </table>
  */
@@ -129,8 +130,10 @@ public final class PteCodec {
     private static final long SWAP_EXCLUSIVE = 1L << 2;
     private static final int OFFSET_SHIFT = 8;
     private static final long OFFSET_MASK = (1L << 50) - 1;
+
     /**
-     * The swap header takes the first page of a device. Stored offsets count that page, and the methods here do not.
+     * The swap header takes the first page of a device. The offset in a PTE counts that page, but the offsets that the
+     * methods take and return do not. So {@code swap(type, 0, exclusive)} stores the offset 1.
      */
     private static final int HEADER_PAGES = 1;
 
@@ -279,7 +282,7 @@ public final class PteCodec {
         return withDirty | (other & ACCESS_FLAG);
     }
 
-    /** Makes {@code youngPte}, as {@link #present} builds it, old if {@code other} is old. */
+    /** Gives {@code youngPte} the access flag of {@code other}. {@code youngPte} must be young. */
     private static long withAccessFlagOf(long youngPte, long other) {
         return isYoung(other) ? youngPte : mkOld(youngPte);
     }
@@ -323,7 +326,7 @@ public final class PteCodec {
         return pmd == NONE ? NONE : advance(pmd, index);
     }
 
-    /** The PTE without young, dirty and {@code PTE_CONT}, for comparison within a contpte block. */
+    /** The bits that all PTEs of a contpte block must have in common, plus the PFN: drops young, dirty and CONT. */
     public static long common(long pte) {
         // Setting RDONLY removes the hardware dirty state.
         long oldAndSoftwareClean = withoutCont(pte) & ~(DIRTY | ACCESS_FLAG);
@@ -355,7 +358,7 @@ public final class PteCodec {
         if (!isPresent(pte) || !isWritable(pte)) {
             return pte;
         }
-        // A writable PTE can be dirty in hardware (RDONLY clear), in software (DIRTY set) or in both. Use both.
+        // A dirty writable PTE becomes dirty both in software (DIRTY set) and in hardware (RDONLY clear).
         return isDirty(pte) ? (pte | DIRTY) & ~RDONLY : pte | RDONLY;
     }
 
@@ -525,7 +528,8 @@ public final class PteCodec {
         if ((pte & ~PRESENT_FIELDS) != 0) {
             return "a present PTE has invalid bits set";
         }
-        // Only a PROT_NONE PTE may have FAULT_ON_ACCESS, and only a valid PTE may have CONT.
+        // Decoding loses two bits. FAULT_ON_ACCESS is legal only with PROT_NONE, so only then is it put back. CONT is
+        // legal only in a valid PTE, so only then is it ignored. An illegal bit thus makes the comparison fail.
         long faultOnAccess = prot(pte) == Prot.NONE ? pte & FAULT_ON_ACCESS : 0;
         long rebuilt = present(pfn(pte), prot(pte), isTagged(pte), isDirty(pte));
         long reencoded = withAccessFlagOf(rebuilt, pte) | faultOnAccess;

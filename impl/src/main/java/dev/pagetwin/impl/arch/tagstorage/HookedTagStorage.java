@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Dynamic tag storage, managed by a <em>design</em>: a user's own mechanism that is under test, and that implements
- * {@link TagStorageHooks}.
+ * Lets a <em>design</em> decide when memory holds MTE tags and when it holds data. A design is code that someone has
+ * written to be tested by pagetwin. Here, it implements {@link TagStorageHooks}.
  *
  * <p>Tag storage is the memory in which hardware keeps MTE tags. It is divided into <em>blocks</em>, each named by its
  * first PFN. A block holds either the tags of a fixed range of pages, or ordinary data. The <em>users</em> of a block
@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The design <em>takes</em> a block from the page allocator before tags go into it, and <em>releases</em> it
  * afterwards, both through the {@link TagStorageEnv} from {@link #newEnv}. The superclass still counts the users of
- * each block. Those counts say which blocks the design must hold, and which blocks it has leaked.
+ * each block, so that the design can be checked: it must hold every block that has users, and must not leak the others.
  *
  * <p>The design's hooks are called at these points in the life of a block:
  *
@@ -51,10 +51,18 @@ public final class HookedTagStorage extends TagStorage {
     /** 1 at the first frame of each block that the design has taken. */
     private final byte[] taken;
 
-    /** The blocks that the design cleaned in {@code attach}, before the kernel could have a listener. */
+    /**
+     * The blocks that the design cleaned at boot, in its {@code attach} hook. Cleaning is normally reported to the
+     * listener, through which the checker watches hardware events. At boot there is no listener yet.
+     */
     private final BitSet cleanedAtBoot = new BitSet();
 
-    /** The caller must attach {@link #newEnv} to the design. {@code designClass} tells which hooks it implements. */
+    /**
+     * The caller must then pass the result of {@link #newEnv} to the design's {@code attach} hook.
+     *
+     * @param policy when blocks are set aside for tags: on demand, while a tagged VMA exists, or from boot
+     * @param designClass the class that is inspected to see whether the design has a {@code reclaim} hook
+     */
     public HookedTagStorage(
             Geometry geometry, Tuning.Claim policy, Frames frames, TagStorageHooks design, Class<?> designClass) {
         super(geometry, policy, frames);
@@ -95,8 +103,8 @@ public final class HookedTagStorage extends TagStorage {
     @Override
     protected void setReserved(@PfnNo int head, int pages) {
         design.reserve(head, pages);
-        // Report the blocks only now, after the hook has returned. No tag is written before then, so the design may
-        // clean a block either before or after taking it. The lambda returns true to go on to the next block.
+        // Tell the listener that tags may now be written to the blocks. Doing that only after the hook has returned
+        // lets the design take and clean a block in either order. The lambda returns true to go on to the next block.
         visit(head, pages, (block, addedUsers) -> {
             reportReserved(block);
             return true;
@@ -106,8 +114,8 @@ public final class HookedTagStorage extends TagStorage {
 
     @Override
     public void free(@PfnNo int head, int pages) {
-        // releases() means that these pages have tag storage reserved.
-        if (isDynamic() && releases(head, pages)) {
+        boolean hasReservedStorage = isDynamic() && releases(head, pages);
+        if (hasReservedStorage) {
             design.free(head, pages);
         }
         super.free(head, pages);
@@ -121,6 +129,7 @@ public final class HookedTagStorage extends TagStorage {
         }
     }
 
+    /** Asks the design to release each block that has no users, and reports the blocks that it keeps nevertheless. */
     @Override
     public void reclaimIdleBlocks(Consumer<String> report) {
         // A design without the reclaim hook cannot be asked.
@@ -146,22 +155,23 @@ public final class HookedTagStorage extends TagStorage {
     @Override
     protected void invalidateTags(@PfnNo int pfn) {}
 
-    /** A block that the design does not hold stores the tags of no page. */
+    /** The number of pages whose tags are in the block. That is 0 if the design has not taken the block. */
     @Override
     public int users(@PfnNo int block) {
         return isTaken(block) ? super.users(block) : 0;
     }
 
+    /** Also reports each block that the design has taken, and should have released by now. */
     @Override
     public void leakedTags(Consumer<String> report) {
         super.leakedTags(report);
         for (int block = 0; block < taken.length; block++) {
             // A design with the reclaim hook has leaked a block that it still holds after data has moved in.
             // A design without the hook has leaked any block without users, since nothing will ask for it.
-            boolean lost = hasReclaimHook
+            boolean shouldBeReleased = hasReclaimHook
                     ? isStorage(Ids.pfn(block)) && !empty(Ids.pfn(block))
                     : isDynamic() && super.users(Ids.pfn(block)) == 0;
-            if (isTaken(block) && lost) {
+            if (isTaken(block) && shouldBeReleased) {
                 report.accept("block p" + block + ", which holds no tags and is not released");
             }
         }
@@ -186,7 +196,11 @@ public final class HookedTagStorage extends TagStorage {
             return geometry;
         }
 
-        /** @throws IllegalArgumentException if the frame is not a data page of a tag storage region */
+        /**
+         * The block that stores this page's tags. A region is a range of data pages, together with their blocks.
+         *
+         * @throws IllegalArgumentException if the frame is not a data page of a tag storage region
+         */
         @Override
         public @PfnNo int blockOf(@PfnNo int pfn) {
             for (TagRegion region : geometry.regions()) {
@@ -227,7 +241,11 @@ public final class HookedTagStorage extends TagStorage {
             reportReleased(block);
         }
 
-        /** @throws IllegalArgumentException if the frame is not the first of a tag storage block */
+        /**
+         * Cleans the block.
+         *
+         * @throws IllegalArgumentException if the frame is not the first of a tag storage block
+         */
         @Override
         public void invalidateData(@PfnNo int block) {
             checkBlock(block);
@@ -239,7 +257,11 @@ public final class HookedTagStorage extends TagStorage {
             }
         }
 
-        /** @throws IllegalArgumentException if the frame is not a data page of a tag storage region */
+        /**
+         * Discards the page's cached tags.
+         *
+         * @throws IllegalArgumentException if the frame is not a data page of a tag storage region
+         */
         @Override
         public void invalidateTags(@PfnNo int pfn) {
             checkBlock(blockOf(pfn));

@@ -3,20 +3,30 @@ package dev.pagetwin.impl.arch.tagstorage;
 import dev.pagetwin.impl.TagRegion;
 
 /**
- * The block arithmetic of the tag storage reuse patch series, for 2^order aligned pages. The block count depends only
- * on the order, all blocks get the same number of references, and only the first is validated
- * ({@code tag_storage_find_block}).
+ * Computes which blocks of tag storage to reserve for 2^order aligned data pages, in the way of the RFC patch series
+ * that lends arm64's tag storage to the page allocator. The series' mistakes are reproduced on purpose. Each nested
+ * class is one version of the series.
+ *
+ * <p>A <em>tag page</em> stores the MTE tags of {@code region().ratio()} data pages. Tag pages are reserved in
+ * <em>blocks</em> of {@code region().block()} pages. A <em>region</em> is a range of data pages together with their
+ * blocks, which are numbered from 0.
+ *
+ * <p>For example, take 32 data pages per tag page, and 2 tag pages per block. Then 128 data pages need 4 tag pages,
+ * which are 2 blocks. {@link V2} reserves 4 blocks, {@link Reply} reserves 2, and {@link V3} only 1.
  */
 public abstract class RfcBlockRange extends BlockRange {
     protected RfcBlockRange(TagRegion region) {
         super(region);
     }
 
-    /** The number of tag storage pages for an aligned range of data pages. */
+    /** The number of tag pages for this many aligned data pages. */
     protected final int tagPages(int pages) {
         return Math.max(pages / region().ratio(), 1);
     }
 
+    /**
+     * The number of blocks to reserve. The series computes it from the size of the range alone, and ignores the PFN.
+     */
     @Override
     public final int count(int pfn, int pages) {
         return count(pages);
@@ -25,12 +35,20 @@ public abstract class RfcBlockRange extends BlockRange {
     /** The number of tag storage blocks to reserve for 2^order pages. */
     protected abstract int count(int pages);
 
+    /**
+     * The number of references that the range takes on a block. The series takes equally many on each reserved block.
+     */
     @Override
     public final int users(int pfn, int pages, int block) {
-        boolean reserved = block >= first(pfn) && block < first(pfn) + count(pages);
-        return reserved ? (int) Math.min(pages, region().span()) : 0;
+        int firstBlock = first(pfn);
+        boolean reserved = block >= firstBlock && block < firstBlock + count(pages);
+        long dataPagesPerBlock = region().span();
+        return reserved ? (int) Math.min(pages, dataPagesPerBlock) : 0;
     }
 
+    /**
+     * Whether the range lies in the region. Like {@code tag_storage_find_block}, checks only its first page and block.
+     */
     @Override
     public final boolean fits(int pfn, int pages) {
         return region().holds(pfn) && region().hasBlock(first(pfn));
@@ -40,7 +58,7 @@ public abstract class RfcBlockRange extends BlockRange {
         return (number + divisor - 1) / divisor;
     }
 
-    /** RFC v1 and v2: as many blocks as there are tag pages, whatever a block's size. */
+    /** RFC v1 and v2 reserve one block for each tag page. That is too many if a block has several tag pages. */
     public static final class V2 extends RfcBlockRange {
         public V2(TagRegion region) {
             super(region);
@@ -52,7 +70,7 @@ public abstract class RfcBlockRange extends BlockRange {
         }
     }
 
-    /** The fix proposed by the author in review of RFC v2: tag pages divided by the block size, rounded up. */
+    /** The fix that the author proposed in a reply to a review of RFC v2: divide the tag pages by the block size. */
     public static final class Reply extends RfcBlockRange {
         public Reply(TagRegion region) {
             super(region);
@@ -65,8 +83,8 @@ public abstract class RfcBlockRange extends BlockRange {
     }
 
     /**
-     * RFC v3: {@code order_to_num_blocks} is as in {@link Reply}, but the loop bound is not multiplied by the block
-     * size, so the block count is used as a page count.
+     * RFC v3 reserves too few blocks. Its {@code order_to_num_blocks} counts the blocks as {@link Reply} does. But the
+     * loop that reserves them mistakes this count for a number of tag pages, and so ends early.
      */
     public static final class V3 extends RfcBlockRange {
         public V3(TagRegion region) {
@@ -76,6 +94,7 @@ public abstract class RfcBlockRange extends BlockRange {
         @Override
         protected int count(int pages) {
             int blocks = divideRoundingUp(tagPages(pages), region().block());
+            // The loop covers only "blocks" tag pages, and advances by a whole block each time.
             return divideRoundingUp(blocks, region().block());
         }
     }

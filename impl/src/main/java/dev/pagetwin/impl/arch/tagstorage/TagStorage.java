@@ -15,40 +15,31 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
 
 /**
- * Dynamic tag storage: hardware keeps MTE tags in a special part of memory, and the kernel lends that memory to the
- * page allocator while no tags are in it. A {@link TagRegion} pairs a range of data pages with the frames that store
- * their tags.
+ * Manages <em>dynamic tag storage</em>: hardware keeps MTE tags in a special part of memory, and the kernel lends that
+ * memory to the page allocator while no tags are in it. A {@link TagRegion} pairs a range of data pages with the frames
+ * that store their tags. On a machine without such regions, {@link #isDynamic} is false and every page has storage.
  *
- * <p>The frames that can hold tags are grouped in <em>blocks</em>, each of which stores the tags of a fixed range of
- * data pages. A block that holds no tags may be allocated for ordinary data. A block is identified by its first PFN.
- * Before a page can be tagged, the kernel must <em>reserve</em> the page's block: empty it of data, and keep it for
- * tags.
- *
- * <p>The <em>users</em> of a block are the pages that have reserved it for their tags. A block is <em>claimed</em>
- * while a page fault is reserving it. The tags of a page without storage are <em>saved</em>, or <em>parked</em>, in a
- * map by PFN, until the page gets storage or is freed.
- *
- * <p>A new folio gets its blocks from {@link #tryReserve} if they are available at once. Otherwise a later fault calls
- * {@link #claim}, migrates the data out of each block, and ends with {@link #finish} or {@link #abort}.
+ * <p>The frames that can hold tags are grouped in <em>blocks</em>, each named by its first PFN. A block stores the tags
+ * of a fixed range of data pages. Before a page can be tagged, the kernel must <em>reserve</em> the page's block: empty
+ * it of data, and keep it for tags. The page then <em>has storage</em>, and is a <em>user</em> of the block.
  *
  * <p>For example, suppose that frame 8 is a block that stores the tags of the data pages 0 to 3. While none of these
  * pages has storage, frame 8 may hold ordinary data. When page 1 needs tags, that data migrates away, and the block has
  * one user. Page 2 can then become its second user at once. After both pages are freed, frame 8 may hold data again.
  *
- * <p>On a machine without tag storage regions, {@link #isDynamic} is false and every page has storage.
+ * <p>A folio gets storage in one of two ways:
+ *
+ * <ul>
+ *   <li>At allocation, by {@link #tryReserve}, if no data has to move.
+ *   <li>In a later page fault. The fault calls {@link #claim}, migrates the data out of each block, and ends with
+ *       {@link #finish} or {@link #abort}. Meanwhile, all blocks of the folio are <em>claimed</em>. The page allocator
+ *       gets no frame of a claimed block, even if the block loses its last user.
+ * </ul>
+ *
+ * <p>A page may get tags before it has storage. Those tags are <em>saved</em> in a map by PFN, until the page gets
+ * storage or is freed.
  *
  * <p>This class is the standard behaviour. Subclasses override its protected methods, to model other schemes or bugs.
- *
- * <p>A block goes through these states:
- *
- * <ol>
- *   <li>Available for data: the block has no users and is not claimed. Its frames may be allocated.
- *   <li>Claimed: no more of its frames are allocated, and the fault migrates their data away. {@link #tryReserve} skips
- *       this state, because it takes only empty blocks.
- *   <li>Holding tags: the block has users. When {@link #free} removes the last user, it is available for data again.
- * </ol>
- *
- * <p>Blocks that already hold tags are claimed too, so that they cannot be released during the reservation.
  */
 public class TagStorage {
     private static final int NO_REGION = -1;
@@ -57,9 +48,9 @@ public class TagStorage {
     protected final Frames frames;
 
     /**
-     * When blocks are kept from holding data. {@code ON_DEMAND}: each block once a page needs it. {@code WHEN_TAGGED}:
-     * all blocks while any {@code VM_MTE} VMA exists. {@code ALWAYS}: all blocks from boot, so pages need no
-     * reservation. Despite its name, this type has nothing to do with {@link #claimed}.
+     * Which blocks are set aside for tags, and when. {@code ON_DEMAND}: each block once a page needs it.
+     * {@code WHEN_TAGGED}: all blocks while any {@code VM_MTE} VMA exists. {@code ALWAYS}: all blocks from boot, so
+     * pages need no reservation. Despite its name, the type {@code Claim} has nothing to do with {@link #claimed}.
      */
     private final Claim policy;
 
@@ -86,13 +77,16 @@ public class TagStorage {
     /** The packed tags of pages without storage, by PFN. */
     private final IntObjectHashMap<byte[]> savedTagsByPfn = new IntObjectHashMap<>();
 
-    /** Is told of cache maintenance and of blocks that change their use, so that the checker can test the order. */
+    /**
+     * The checker's observer, or null. It is told of cache maintenance, and of each block that changes between data and
+     * tags, and checks that these events come in a safe order.
+     */
     private @Nullable HardwareListener listener;
 
     /** Whether the running code is in atomic context, and so must not sleep. */
     private boolean inAtomicContext;
 
-    /** The reference implementation. */
+    /** Tag storage with the standard calculation of which blocks a page needs. */
     public TagStorage(Geometry geometry, Claim policy, Frames frames) {
         this(geometry, policy, frames, BlockRange::new);
     }
@@ -305,7 +299,7 @@ public class TagStorage {
         return users[block] > 0 || (claimed[block] == 0 && empty(block));
     }
 
-    /** Starts reserving a folio's tag storage blocks, which prevents their use for data and their release. */
+    /** Starts reserving the blocks of the folio around this page, by marking them as claimed. */
     public void claim(@PfnNo int pfn) {
         mightSleep();
         forEachBlock(frames.head(pfn), frames.pages(pfn), (block, addedUsers) -> setClaimed(block, true));
@@ -376,9 +370,9 @@ public class TagStorage {
     }
 
     /**
-     * Called before any frame is allocated. Does nothing here. The subclass {@link HookedTagStorage} runs a
-     * <em>design</em>, a scheme for tag storage that a user has written and wants to test. A design may keep a block
-     * that has no users, so that subclass asks the design here to give back the frame's block.
+     * Called before any frame is allocated. Does nothing here. The subclass {@link HookedTagStorage} lets third-party
+     * code, a <em>design</em>, manage the blocks. A design may keep a block that has no users. So that subclass
+     * overrides this method, and asks the design to give back the frame's block.
      */
     public void beforeAllocation(@PfnNo int frame) {}
 
@@ -443,9 +437,9 @@ public class TagStorage {
     /** Called when a block has lost its last user. */
     protected void switchToData(@PfnNo int block) {
         reportReleased(block);
-        // From now on, data may leave dirty cache lines in the block. Pretend that this happens at once. The lines are
-        // discarded before the block holds tags again in any case, so telling a used block from an unused block would
-        // only give the checker more states to explore.
+        // Once the block holds data, it may have dirty cache lines. Report such a write at once, whether or not one
+        // follows. That is harmless, because the lines are always discarded before the block holds tags again. It also
+        // gives the checker fewer states to explore, because used and unused blocks look the same.
         if (listener != null) {
             listener.dataWritten(block);
         }
@@ -472,7 +466,7 @@ public class TagStorage {
         return frames.tagged(pfn) || isParked(pfn);
     }
 
-    /** Whether the page's tags are saved by PFN, because it has no storage. */
+    /** Whether the page's tags are saved ("parked") by PFN, because it has no storage. */
     public boolean isParked(@PfnNo int pfn) {
         return isDynamic() && savedTagsByPfn.containsKey(pfn);
     }
@@ -552,14 +546,14 @@ public class TagStorage {
             // The machine has no dynamic tag storage.
             return;
         }
-        // One entry for each frame: a byte that is 1 if the frame has parked tags, and then those tags.
-        byte[] parkedBytes = new byte[users.length * snapshotEntryBytes()];
+        // One entry for each frame: a byte that is 1 if the frame has saved tags, and then those tags.
+        byte[] entries = new byte[users.length * snapshotEntryBytes()];
         savedTagsByPfn.forEachKeyValue((pfn, packed) -> {
             int at = pfn * snapshotEntryBytes();
-            parkedBytes[at] = 1;
-            System.arraycopy(packed, 0, parkedBytes, at + 1, tagBytes);
+            entries[at] = 1;
+            System.arraycopy(packed, 0, entries, at + 1, tagBytes);
         });
-        out.put(parkedBytes);
+        out.put(entries);
     }
 
     /** The size of one frame's entry in a snapshot: a byte that says whether tags are saved, and those tags. */
@@ -574,13 +568,13 @@ public class TagStorage {
             // The machine has no dynamic tag storage.
             return;
         }
-        byte[] parkedBytes = new byte[users.length * snapshotEntryBytes()];
-        in.get(parkedBytes);
+        byte[] entries = new byte[users.length * snapshotEntryBytes()];
+        in.get(entries);
         savedTagsByPfn.clear();
         for (int pfn = 0; pfn < users.length; pfn++) {
             int at = pfn * snapshotEntryBytes();
-            if (parkedBytes[at] != 0) {
-                savedTagsByPfn.put(pfn, Arrays.copyOfRange(parkedBytes, at + 1, at + 1 + tagBytes));
+            if (entries[at] != 0) {
+                savedTagsByPfn.put(pfn, Arrays.copyOfRange(entries, at + 1, at + 1 + tagBytes));
             }
         }
     }

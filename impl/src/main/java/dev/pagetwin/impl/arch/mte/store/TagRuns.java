@@ -19,20 +19,20 @@ import java.util.Arrays;
  * <ol>
  *   <li>A header with two parameters of 3 bits each: one for the lengths of runs of tag 0, and one for the lengths of
  *       other runs. The encoder picks the values that give the shortest encoding.
- *   <li>For each run, its tag. The first run, and a run that follows a run of tag 0, store the tag in 4 bits. Any
- *       other run probably has tag 0, which is written as a single 0 bit. Any other tag is written as a 1 bit and then
- *       the tag.
+ *   <li>For each run, its tag. The first run stores its tag in 4 bits, and so does a run that follows a run of tag 0.
+ *       After a run of a non-zero tag, tag 0 is likely. There, tag 0 is written as a single 0 bit, and a non-zero tag
+ *       as a 1 bit and then the 4 bits of the tag.
  *   <li>After the tag of each run but the last, its length. The last run is what is left of the page.
- *   <li>A bit 1, followed only by zeroes, so that the decoder can find the end without knowing the size.
+ *   <li>The end mark: a 1 bit, followed only by zeroes. The decoder can thus find the end without knowing the size.
  * </ol>
  *
  * <p>So a page with one run takes 6 + 4 + 1 = 11 bits.
  *
  * <p>A length is an Exp-Golomb code with the header's parameter {@code k}. A small {@code k} suits short runs, and a
- * large {@code k} long runs. Let {@code value = length - 1 + 2^k}, and
- * let {@code topBit} be the position of its highest set bit. The code is {@code topBit - k} bits 0, a bit 1, and the
- * low {@code topBit} bits of the value. For example, length 5 with {@code k = 0} has the value 101 in binary, and is
- * written as 0, 0, 1 and then 1, 0.
+ * large {@code k} long runs. Let {@code value = length - 1 + 2^k}, and let {@code topBit} be the position of its
+ * highest set bit. The code has three parts: {@code topBit - k} zeroes, a 1 bit, and the low {@code topBit} bits of the
+ * value, lowest first. For example, length 5 with {@code k = 0} has the value 101 in binary, so {@code topBit} is 2.
+ * The three parts are then 00, 1 and 10.
  *
  * <p>As a whole example, the tags 0 0 0 5 5 0 0 0 of a page with eight granules form three runs, and take 21 bits:
  *
@@ -75,17 +75,18 @@ public class TagRuns {
     private final int[] lengths;
 
     /**
-     * A table of {@link #lengthBits} for each run length and each of the 8 parameters. {@link #measure} needs the total
-     * size under all 8 parameters, to pick the best. For speed, four sizes share a long, each in a <em>lane</em> of 16
-     * bits, so that one addition updates four totals. Row 0 has the parameters 0 to 3, and row 1 has 4 to 7. The second
-     * index is the length.
+     * The size in bits of a length's code, for each length and each of the 8 values of the parameter {@code k}.
+     * {@link #measure} adds up these sizes for every {@code k}, to pick the best. For speed, four sizes share a long,
+     * each in a <em>lane</em> of 16 bits, so that one addition updates four totals. For example,
+     * {@code lengthBitsTable[0][5]} has the sizes of length 5 for k = 0 to 3, and {@code lengthBitsTable[1][5]} has
+     * them for k = 4 to 7.
      */
     private final long[][] lengthBitsTable;
 
-    /** For each parameter, in its lane, the total size of the lengths of the runs of tag 0. */
+    /** The bits needed for the lengths of all runs of tag 0: one total for each {@code k}, in lanes as in the table. */
     private final long[] zeroRunBits = new long[2];
 
-    /** For each parameter, in its lane, the total size of the lengths of the other runs. */
+    /** The same totals for the runs of non-zero tags. */
     private final long[] otherRunBits = new long[2];
 
     /** Scratch space for an encoding that fits in a long. */
@@ -205,7 +206,8 @@ public class TagRuns {
         tags[0] = (byte) previous;
         for (; granule + TAGS_PER_LONG <= granules; granule += TAGS_PER_LONG) {
             long word = (long) LITTLE_ENDIAN_LONG.get(packed, granule / 2);
-            // XOR each tag with its predecessor. A nibble of the result is not 0 exactly where a new run starts.
+            // XOR each tag with its predecessor. A nibble of the result is non-zero exactly where a new run starts.
+            // For example, after a tag 0, the tags 0 0 5 5 0 give 0 0 5 0 5.
             long predecessors = (word << TAG_BITS) | previous;
             long changed = word ^ predecessors;
             while (changed != 0) {
@@ -240,13 +242,14 @@ public class TagRuns {
         return at;
     }
 
-    /** Encodes the tags last passed to {@link #measure}, padded to whole bytes. */
+    /** Encodes the tags last passed to {@link #measure} into {@code out}, from byte {@code at}. Pads to whole bytes. */
     public void write(byte[] out, int at) {
         pendingBits = 0;
         pendingBitCount = 0;
         writeAt = at;
         append(out, zeroParameter | (otherParameter << PARAMETER_BITS), HEADER_BITS);
         append(out, tags[0], TAG_BITS);
+        // Each round appends the length of the previous run, and then the tag of run i.
         for (int i = 1; i < runs; i++) {
             boolean followsTagZero = tags[i - 1] == 0;
             appendLength(out, lengths[i - 1], followsTagZero ? zeroParameter : otherParameter);
@@ -273,7 +276,7 @@ public class TagRuns {
         int value = length - 1 + (1 << k);
         int topBit = highestSetBit(value);
         int zeroes = topBit - k;
-        // After the zeroes come a 1 bit and the low bits of the value.
+        // Bits go out from the low end, so shifting left puts bits in front: first the 1 bit, and then the zeroes.
         int afterZeroes = 1 | (lowBits(value, topBit) << 1);
         append(out, afterZeroes << zeroes, zeroes + 1 + topBit);
     }
@@ -304,7 +307,7 @@ public class TagRuns {
         decode(inlineBytes, 0, Long.BYTES, packedOut);
     }
 
-    /** Decodes tags from at most {@code size} bytes. */
+    /** Decodes the encoding that starts at byte {@code at}. It has at most {@code size} bytes, padded with zeroes. */
     public void decode(byte[] code, int at, int size, byte[] packedOut) {
         int endMarkPosition = findEndMark(code, at, size);
         int position = at * Byte.SIZE;
@@ -358,7 +361,7 @@ public class TagRuns {
         return last * Byte.SIZE + highestSetBit(Byte.toUnsignedInt(code[last]));
     }
 
-    /** Reads the bits from a bit position on: the rest of its byte and the next seven bytes, or all that remain. */
+    /** Reads the eight bytes that start with the byte of this bit position, and drops the bits before the position. */
     private static long readBits(byte[] code, int position) {
         int at = position / Byte.SIZE;
         int bitInByte = position % Byte.SIZE;
@@ -374,8 +377,8 @@ public class TagRuns {
     }
 
     /**
-     * Gives the granules from {@code from} up to {@code to}, exclusive, this tag. Runs must be filled in ascending
-     * order, because a run that ends in the middle of a byte clears the other half.
+     * Stores {@code tag} for the granules from {@code from} up to {@code to}, exclusive. Runs must be filled in
+     * ascending order, because a run that ends in the middle of a byte clears the other half.
      */
     private static void fillRun(byte[] packed, int from, int to, int tag) {
         int granule = from;
