@@ -6,6 +6,7 @@ import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.Engine;
@@ -27,12 +28,15 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs one litmus test on a booted kernel. A litmus test is a short list of system calls, with variables that give it
- * several cases. Its <em>sweep</em> runs every case, with each race preempted at one point after another and with each
- * injected fault, and collects the outcomes.
+ * Runs one litmus test on a booted kernel. A litmus test is a short list of system calls. It may have variables, and
+ * each choice of their values is one case of the test.
  *
- * <p>This class runs the {@link Sweep} on the kernel under test, and then on the base (the kernel without the patch) if
- * there is one. Failures go to {@link Triage}. {@link LitmusReporter} then turns the outcomes into test results.
+ * <p>A {@link Sweep} runs every case, and collects the outcomes. It repeats a case that has racing calls, preempting
+ * them at one point after another. It also repeats a case for each fault that is to be injected.
+ *
+ * <p>This class sweeps the kernel under test, and then the base (the kernel without the patch) if there is one.
+ * {@link Triage} decides whether the failures are new. {@link LitmusReporter} then turns the outcomes into test
+ * results.
  */
 final class LitmusRun {
     private final KernelRun run;
@@ -45,7 +49,7 @@ final class LitmusRun {
 
     private final RunnableCases runnableCases;
 
-    /** {@code treeContext} is null for a kernel image. */
+    /** {@code treeContext} is null if the user gave a ready-made kernel image, and not a source tree. */
     LitmusRun(KernelRun run, UserTests.@Nullable TreeContext treeContext, Debugger debugger, Litmus parsed) {
         this.run = run;
         this.treeContext = treeContext;
@@ -64,6 +68,7 @@ final class LitmusRun {
         if (missingFeature == null) {
             return kernel.fitsDisk(program.setup()) ? null : "the file is too large for the guest's disk";
         }
+        // FAIL_NTH is the injection of allocation failures, which a kernel that is built with --tree supports.
         String advice = isImage && missingFeature.equals(Feature.FAIL_NTH) ? "; --tree can inject them" : "";
         return "needs " + missingFeature + " (pagetwin's probe: "
                 + kernel.missing().get(missingFeature) + ")" + advice;
@@ -92,6 +97,7 @@ final class LitmusRun {
             triage.report(completed);
         }
         addKernelLogToNewBug(earlierResultCount);
+        // Report the failures that only the base has shown, since the patch may have fixed them.
         new FixedFailures(run).report(triage.baseFailures());
     }
 
@@ -111,29 +117,31 @@ final class LitmusRun {
             if (base == null || baseVm == null || triage.hasEndedEarly()) {
                 return new OutcomeTable<>(test, tested, /* base= */ null);
             }
-            // The base gets the other half of the share, which must be given as a part of what now remains of the bar:
-            // (s / 2) / (1 - s / 2) = s / (2 - s).
+            // Each sweep gets half of progressShare, but beginStage() takes a share of what is left of the bar.
+            // With a progressShare of 0.4, the first sweep has left 0.8, so the base takes 0.2 / 0.8 = 0.4 / (2 - 0.4).
             OverallProgress.beginStage(run.context(), progressShare / (2 - progressShare));
             return new OutcomeTable<>(test, tested, sweepBase(baseVm, base, tested, exhaustive));
         }
     }
 
-    /** Runs the test on the base, and confirms its differences from the {@code tested} kernel. */
+    /** Sweeps the base, and checks that its differences from the {@code tested} sweep are not due to chance. */
     private Sweep sweepBase(VmConfig vm, Runner base, Sweep tested, boolean exhaustive) {
         try (Engine engine = withDiskCache(vm, openEngine(vm, base, /* baseVm= */ null, /* base= */ null))) {
-            Sweep unpatched = new Sweep(
+            Sweep baseSweep = new Sweep(
                     base, run.features(), engine, new SweepListener(/* watchesBase= */ true), /* checksLeaks= */ false);
-            unpatched.run(test.cases(), exhaustive);
+            baseSweep.run(test.cases(), exhaustive);
             if (!exhaustive) {
                 // Each sweep has tried only a sample of the preemption points, and may have missed an outcome by
                 // chance. So each sweep now looks for the outcomes that only the other sweep has seen.
-                unpatched.lookForOutcomesOf(tested);
-                tested.lookForOutcomesOf(unpatched);
+                baseSweep.lookForOutcomesOf(tested);
+                tested.lookForOutcomesOf(baseSweep);
             }
-            tested.findNoiseAgainst(unpatched);
-            base.coverage().or(unpatched.results().coverage());
-            run.samplePrograms().addAll(unpatched.results().samples());
-            return unpatched;
+            // Mark the cases that differ only in values which also vary between runs on the same kernel.
+            tested.findNoiseAgainst(baseSweep);
+            // The base's coverage and sample programs later show which of the patch's deleted lines were tested.
+            base.coverage().or(baseSweep.results().coverage());
+            run.samplePrograms().addAll(baseSweep.results().samples());
+            return baseSweep;
         }
     }
 
@@ -142,16 +150,18 @@ final class LitmusRun {
      * patch, and the base stays the same.
      */
     private Engine withDiskCache(VmConfig base, Engine engine) {
-        // The key of the cache describes the base alone, and the code in it that the patch changes.
-        Patch changedCodeOfBase = new Patch(Code.NONE, Code.NONE, Code.of(base.changedCode()));
+        // The key leaves out the patched kernel. It has only the base, and the base's instructions that the patch
+        // changes.
+        Patch changedCodeOfBase =
+                new Patch(/* changed= */ Code.NONE, /* functions= */ Code.NONE, /* old= */ Code.of(base.changedCode()));
         Campaign cacheKey = new Campaign(base, /* base= */ null, run.features(), changedCodeOfBase);
         Store store = new Store(Directories.parent(base.image()), cacheKey, run.summary()::reportFileError);
         return new Journal(store, engine, run.context().stop());
     }
 
     /**
-     * Returns an engine that runs jobs on the kernel of {@code runner}. The run's guests are released first, so that
-     * the engine can reuse them.
+     * Returns an engine, which runs a sweep's programs in parallel on the kernel of {@code runner}. The VMs that are
+     * already booted are released first, so that the engine can reuse them.
      */
     private Engine openEngine(VmConfig vm, Runner runner, @Nullable VmConfig baseVm, @Nullable Runner base) {
         run.releaseVms();
@@ -161,7 +171,8 @@ final class LitmusRun {
     }
 
     /**
-     * If the test has found a new bug, adds the kernel log to its result.
+     * If the test has found a new bug, adds the kernel log to the bug's result. Does nothing after an interrupt, or if
+     * the log could disclose a security bug.
      *
      * @param earlierResultCount how many results the summary had before this test
      */
@@ -181,8 +192,8 @@ final class LitmusRun {
     }
 
     /**
-     * Receives the results of one kernel's sweep, and shows its progress. Only the failures of the kernel under test
-     * are judged. The failures of the base are just recorded, since the judge runs the base itself when it needs to.
+     * Receives the results of one kernel's sweep, and shows its progress. {@link Triage} judges the failures of the
+     * kernel under test. The failures of the base are just recorded: to judge a failure, triage runs the base itself.
      */
     private final class SweepListener implements Sweep.Listener {
         private final boolean watchesBase;
@@ -195,8 +206,9 @@ final class LitmusRun {
         public void take(JobResult result) {
             if (watchesBase) {
                 for (JobResult.Failed failed : result.failures()) {
-                    triage.addFailureOfBase(
-                            new Finding(failed.program(), failed.ours().get(0)));
+                    // ours() has the failures of the kernel that is being swept, which is the base here.
+                    Failure firstFailure = failed.ours().get(0);
+                    triage.addFailureOfBase(new Finding(failed.program(), firstFailure));
                 }
             } else {
                 triage.judge(test.name(), result.failures());

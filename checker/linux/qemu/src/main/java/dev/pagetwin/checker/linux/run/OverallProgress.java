@@ -11,7 +11,7 @@ import dev.pagetwin.checker.common.result.RunContext;
  * own progress.
  */
 public final class OverallProgress implements Progress {
-    /** The total against which the position is passed on to the display. */
+    /** The display takes whole numbers, so a position of 0.25 is passed to it as 2,500 of 10,000. */
     private static final long SCALE = 10_000;
 
     private final Progress display;
@@ -29,7 +29,7 @@ public final class OverallProgress implements Progress {
         this.display = display;
     }
 
-    /** Returns the context with an overall measure of progress, unless it has one already. */
+    /** Returns the context with its progress wrapped in an {@code OverallProgress}, unless it is wrapped already. */
     public static RunContext addedTo(RunContext context) {
         return context.progress() instanceof OverallProgress
                 ? context
@@ -37,8 +37,8 @@ public final class OverallProgress implements Progress {
     }
 
     /**
-     * Returns the progress for a further search. Its activities are prefixed with {@code name}, and its percentage
-     * starts again at 0, since the first search has used up the bar.
+     * Returns a new progress bar that starts again at 0, for a search that is run in addition to the main search. Its
+     * activities are prefixed with {@code name}.
      */
     public static Progress restartedFor(RunContext context, String name) {
         return new OverallProgress(new Named(displayOf(context), name));
@@ -63,7 +63,7 @@ public final class OverallProgress implements Progress {
         return (activity, done, total) -> display.at(name + ", " + activity, /* steps= */ 0, /* max= */ 0);
     }
 
-    /** The display behind a context's progress, without any overall measure in between. */
+    /** Returns the context's progress, unwrapped if it is an {@code OverallProgress}. */
     private static Progress displayOf(RunContext context) {
         return context.progress() instanceof OverallProgress overall ? overall.display : context.progress();
     }
@@ -94,8 +94,8 @@ public final class OverallProgress implements Progress {
     public synchronized void at(String activity, long done, long total) {
         double advance = total == 0 ? 0 : stageLength * Math.min(done, total) / total;
         position = Math.max(position, stageStart + advance);
-        // During work of unknown length the percentage could be far off, since that work may be the last of the run.
-        // Passing a total of 0 hides the percentage.
+        // A total of 0 or 1 means that the length of this work is unknown. The percentage could then be far off, so
+        // hide it by passing a total of 0 to the display.
         boolean hasKnownLength = total > 1;
         display.at(activity, (long) (SCALE * position), hasKnownLength ? SCALE : 0);
     }

@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Shows the progress of a user's program on one kernel. Once the first run has taken a second, it also shows the
- * output.
+ * Shows the progress of a user's own test program while it runs on one kernel. The program runs several times. If its
+ * first run takes longer than a second, the output of that run is shown too, line by line.
  */
 final class RunningProgram {
     /** The output of a run that is shorter than this is shown only in the report. */
@@ -21,7 +21,7 @@ final class RunningProgram {
     private final StringBuilder output = new StringBuilder();
     private int charactersShown;
 
-    /** @param name the program, and its kernel if that is the base */
+    /** @param name the label for the progress line, such as "cow.c" or, without the patch, "cow.c on the base" */
     RunningProgram(String name, RunContext context, boolean showsOutput, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         this.name = name;

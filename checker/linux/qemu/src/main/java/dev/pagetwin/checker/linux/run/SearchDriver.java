@@ -20,8 +20,8 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs a search for {@link KernelSearch}, passes its failures to {@link Triage}, and tells the {@link Scheduler} when
- * to stop. A search ends:
+ * Runs a search for kernel failures, passes each failure to {@link Triage} to be judged, and decides when to stop. The
+ * {@link Scheduler} chooses the tests, and calls this class back as its listener. A search ends:
  *
  * <ul>
  *   <li>at an interrupt;
@@ -30,7 +30,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>when its budget is used up, and {@link SearchExtension} sees no reason to go on.
  * </ul>
  *
- * <p>Budgets are counted in steps, each a fixed number of guest instructions.
+ * <p>Budgets are counted in steps. One step is the work of an average system call.
+ *
+ * <p>{@link KernelSearch} may call {@link #runEarlySearch} before the main search. That short search can find a bug
+ * without waiting for the main search's slow preparation, which records the calls that reach each kernel function.
  */
 final class SearchDriver implements Scheduler.Listener {
     /** The share of the remaining progress bar that an extension of the search takes. */
@@ -43,9 +46,10 @@ final class SearchDriver implements Scheduler.Listener {
     /** Given the kernel instructions that have run, tells whether too few of the patch's lines are covered. */
     private final Predicate<BitSet> needsMoreCoverage;
 
+    /** An extra budget for judging failures, so that judging does not use up the search's own budget. */
     private final TriageAllowance allowance;
 
-    // An early search may precede the main search. Each of the two starts with a new extension and a new clock.
+    // The early search and the main search each start with a new extension and a new clock.
     private SearchExtension extension = new SearchExtension();
     private SearchClock clock = new SearchClock(/* reusedSteps= */ () -> 0);
 
@@ -62,9 +66,12 @@ final class SearchDriver implements Scheduler.Listener {
     }
 
     /**
-     * Runs the first steps of a search, and returns whether a new failure or an interrupt has decided the run. The
-     * engine stays open, and the bugs are reported later by {@link #runToEnd}. If QEMU fails, though, the engine is
-     * closed and the bugs are reported at once.
+     * Runs the early search for {@code steps} steps. The engine stays open, and {@link #runToEnd} reports the bugs
+     * later. If QEMU fails, though, the engine is closed and the bugs are reported at once.
+     *
+     * @param corpus collects the search's results and coverage
+     * @param engine runs the tests
+     * @return whether the main search is unnecessary, because of a new bug or an interrupt
      */
     boolean runEarlySearch(long steps, Corpus corpus, Scheduler scheduler, Engine engine) {
         startNewSearch(engine);
@@ -82,8 +89,8 @@ final class SearchDriver implements Scheduler.Listener {
     /**
      * Runs the search to its end, and reports its bugs even if QEMU fails.
      *
-     * @return the confirmed differences from the base, or null if the search has {@link Triage#hasEndedEarly ended
-     *     early}
+     * @return the confirmed differences from the kernel without the patch, or null if the search has
+     *     {@link Triage#hasEndedEarly ended early}
      */
     @Nullable
     Comparison runToEnd(Corpus corpus, Scheduler scheduler, Engine engine, SearchBudget budget) {
@@ -96,7 +103,7 @@ final class SearchDriver implements Scheduler.Listener {
             scheduler.run(engine, budget, this);
             context.progress().at("confirming differences", /* steps= */ 0, /* max= */ 0);
             // Repeat the calls in which the two kernels have differed, to confirm the differences. These runs may show
-            // further failures, which are judged as finds of the directed strategy.
+            // further failures. The report credits these to the strategy DIRECTED, which tests single calls.
             Comparison comparison = triage.hasEndedEarly() ? null : Comparison.of(corpus, context.stop());
             if (comparison != null) {
                 triage.judge(Strategy.DIRECTED.toString(), comparison.failures());
@@ -114,10 +121,12 @@ final class SearchDriver implements Scheduler.Listener {
 
     private void startNewSearch(Engine engine) {
         extension = new SearchExtension();
+        // With --resume, the engine is a Journal, which reuses saved results. The clock does not count the time for
+        // that.
         clock = new SearchClock(engine instanceof Journal journal ? journal::reusedSteps : () -> 0);
     }
 
-    /** Judges the failures of a job, and returns the steps to charge to the search's budget for that. */
+    /** Judges the failures in one result of the engine, and returns the steps that this costs the search's budget. */
     @Override
     public long take(Strategy strategy, JobResult result) {
         extension.add(result);

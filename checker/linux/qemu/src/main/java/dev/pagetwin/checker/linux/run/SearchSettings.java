@@ -15,12 +15,14 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * How and where the search on a kernel runs.
+ * The user's options for how and where to search a kernel for failures. The tests run either in this process or on a
+ * cluster of other machines.
  *
- * @param mirror where a worker of the cluster fetches QEMU, if it has none
- * @param userGaveSeed whether the user has chosen the seed
- * @param strategies the strategies that a check runs
- * @param resume the directory of {@code --resume}, or null
+ * @param cache the directory of downloaded and built files
+ * @param mirror where a machine of the cluster fetches QEMU, if it has none
+ * @param userGaveSeed whether the user has chosen the random seed
+ * @param strategies the kinds of test that {@code linux check} runs, such as races or fault injection
+ * @param resume the directory in which {@code --resume} saves results, or null
  * @param cluster null to search in this process
  * @param rerunInstructions the lines of the report that say how to run the search again
  */
@@ -32,15 +34,25 @@ public record SearchSettings(
         @Nullable Path resume,
         @Nullable Cluster cluster,
         List<String> rerunInstructions) {
-    /** The seed of a search without {@code --seed}, and of every index. */
+    /**
+     * The seed without {@code --seed}. The search that records which calls reach each kernel function always uses it.
+     */
     public static final long DEFAULT_SEED = 0;
 
-    /** Returns an engine on the cluster, or else one that uses the VMs of {@code kernels} in this process. */
+    /**
+     * Returns an engine, which runs the search's tests in parallel.
+     *
+     * @param campaign describes the kernels to the machines of a cluster
+     * @param kernels provides the VMs if there is no cluster
+     */
     Engine engine(Campaign campaign, Kernels kernels, RunContext context) {
         return engine(campaign, kernels, /* singleThreadedSteps= */ 0, context);
     }
 
-    /** Like the method above, but an engine in this process uses only one thread for its first steps. */
+    /**
+     * Like the method above. Without a cluster, the engine uses only one thread until it has done the work of
+     * {@code singleThreadedSteps} average system calls, since each further thread must boot VMs of its own.
+     */
     Engine engine(Campaign campaign, Kernels kernels, long singleThreadedSteps, RunContext context) {
         Cluster remote = cluster;
         int threads = threads(context);
@@ -49,7 +61,7 @@ public record SearchSettings(
                 : new ClusterEngine(remote, threads, campaign, cache, mirror, context.stop());
     }
 
-    /** How many jobs run at a time. */
+    /** How many tests run at a time: the number that the user has given, or else the number of cores. */
     public int threads(RunContext context) {
         Cluster remote = cluster;
         Integer given = context.threads();

@@ -22,12 +22,12 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What all searches of one {@link KernelSearch} have in common: the kernels, the patch, and the saved results.
- * {@link #open} starts a search on them.
+ * What is needed to start a search for failures in a patched kernel: the kernels, the patch, and any saved results.
+ * {@link KernelSearch} creates it once, and calls {@link #open} for each of its searches.
  *
- * @param campaign describes the guests and the patch, for a cluster's workers and as the key of saved results
+ * @param campaign describes the VMs and the patch. It is sent to a cluster's workers, and is the key of saved results
  * @param kernels the tested kernel and its base, which is the kernel without the patch
- * @param validStarts the start states that the tested kernel supports
+ * @param validStarts the initial states of memory, such as a swapped-out huge page, that the tested kernel supports
  * @param changedFunctions the names of the tested kernel's functions that contain changed instructions
  * @param resumeStore where {@code --resume} saves results, so that a later run can continue; null without that option
  */
@@ -39,8 +39,13 @@ record SearchSetup(
         Set<String> changedFunctions,
         @Nullable Store resumeStore) {
     /**
-     * A search that is ready to run or to continue. Its engine must be closed, which running the search to its end
-     * does.
+     * A search that is ready to run or to continue. Running it to its end closes the engine. Otherwise the caller must
+     * close the engine.
+     *
+     * @param corpus collects what the search learns
+     * @param starts the initial states of memory from which the tests start
+     * @param scheduler chooses the next tests
+     * @param engine runs the tests
      */
     record Search(Corpus corpus, List<StartState> starts, Scheduler scheduler, Engine engine) {}
 
@@ -73,10 +78,12 @@ record SearchSetup(
     }
 
     /**
-     * Starts the engine for a plan. With {@code --resume}, a {@link Journal} wraps the engine. The journal saves the
-     * result of each job, and answers a job from the saved results if it can.
+     * Starts an engine, and returns a search that runs on it. With {@code --resume}, a {@link Journal} wraps the
+     * engine. The journal saves each result, and reuses a saved result where it can.
      *
-     * @param singleThreadedSteps the number of steps for which the engine uses only one thread
+     * @param shares the generators of tests, each with its share of the budget
+     * @param singleThreadedSteps how much work, counted in average system calls, the engine does before it starts
+     *     further threads
      */
     Search open(SearchPlan plan, List<Scheduler.Share> shares, long singleThreadedSteps) {
         Engine engine = run.target().search().engine(campaign, kernels, singleThreadedSteps, run.context());

@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Compiles the kernel selftests (in {@code tools/testing/selftests}) that a series adds or changes, so that a check can
- * run them. A test that cannot run here is skipped with a note. A compile error counts against the series only if the
- * series causes it.
+ * Compiles the kernel selftests (in {@code tools/testing/selftests}) that a patch series adds or changes, so that
+ * {@code linux check} can run them. A test that cannot run here is skipped with a note. A test that does not compile
+ * is skipped too, unless the series has caused the compile error.
  */
 public final class Selftests {
     /** Matches a directory of another architecture in a path, such as {@code /x86_64/}. */
@@ -41,17 +41,18 @@ public final class Selftests {
         this.summary = summary;
     }
 
-    /** Whether a program is a selftest of the tree that exists without the series too. */
+    /** Whether a program is a selftest that also exists in the base, which is the tree without the series. */
     static boolean isInBase(UserProgram program, List<Series.FileChange> changes) {
+        // Only a selftest belongs to a kernel tree.
         boolean isSelftest = program.tree() != null;
         return isSelftest && changes.stream().noneMatch(change -> createsFileOf(program, change));
     }
 
     /**
-     * Compiles the changed selftests. The summary names each changed file of the selftests that does not run.
+     * Compiles the changed selftests. For each changed source file that will not run, adds a note to the summary.
      *
-     * @param named the programs that the user has named. They run anyway, perhaps with arguments, and so are left out
-     * @param build compiles a program in one version of the tree
+     * @param named the programs on the user's command line. They run anyway, so this method leaves them out
+     * @param build compiles a program in one version of the tree, with or without the series, and returns the binary
      * @throws BadInput if a selftest does not compile, and the series is the cause
      */
     public static List<CompiledProgram> of(
@@ -67,7 +68,7 @@ public final class Selftests {
             boolean isTestCode =
                     change.path().matches(TEST_SOURCE) && !change.after().isEmpty();
             if (isTestCode && !namedFiles.contains(Path.of(change.path()))) {
-                selftests.add(new UserProgram(Path.of(change.path()), List.of(), tree), change);
+                selftests.add(new UserProgram(Path.of(change.path()), /* arguments= */ List.of(), tree), change);
             }
         }
         return selftests.programs;
@@ -95,6 +96,7 @@ public final class Selftests {
         } catch (BadInput error) {
             List<String> lines = error.lines();
             boolean lacksDependency = lines.stream().anyMatch(MISSING_DEPENDENCY.asPredicate());
+            // The series is to blame if it has added the test, or if the test compiled without the series.
             boolean causedBySeries = !lacksDependency && (!inBase || compilesInBase(program));
             if (causedBySeries) {
                 throw error;

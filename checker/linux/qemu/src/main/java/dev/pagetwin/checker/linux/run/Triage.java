@@ -16,17 +16,18 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Judges the failures of a search or a litmus test, groups them into bugs, and reports these at the end.
- * {@link SearchDriver} and {@link LitmusRun} use it in two steps:
+ * Decides which of a kernel's failures are new, groups the failures into bugs, and reports the bugs at the end.
+ * {@link SearchDriver} and {@link LitmusRun} use it as follows:
  *
  * <ol>
- *   <li>{@link #judge} takes the failures of each job. A failure is saved at once ({@link InterimFiles}). Then it is
- *       repeated, its program is minimised, and it is tried on the base (the kernel without the patch).
- *   <li>{@link #report} adds the bugs to the run's summary.
+ *   <li>They pass failures to {@link #judge} as they find them. Each failure is saved to a temporary file at once.
+ *       Then the run's <em>judge</em> repeats the failure, shrinks its program, and tries the program on the
+ *       <em>base</em>, which is the kernel without the patch.
+ *   <li>They call {@link #report}, which adds the bugs to the run's summary.
  * </ol>
  *
- * <p>A bug is <em>known</em> if the base or a list of known bugs has it too, <em>new</em> if the judge has confirmed
- * that it is not known, and otherwise <em>unconfirmed</em>.
+ * <p>A bug is <em>known</em> if the base has it too, or if it is on a list of known bugs. It is <em>new</em> if the
+ * judge has confirmed that neither is the case. Any other bug is <em>unconfirmed</em>.
  */
 final class Triage {
 
@@ -34,11 +35,13 @@ final class Triage {
     private final RunContext context;
     private final boolean failFast;
 
+    /** The temporary files, which keep a failure in case the run is killed while the judge works on it. */
     private final InterimFiles interimFiles;
+
     /** Passes failures to the judge, and groups them into bugs. */
     private final Bugs bugs;
 
-    /** The name of the strategy that found each bug. */
+    /** For each bug's failure, the name of the search strategy or litmus test that found it. */
     private final Map<Finding, String> foundBy = new HashMap<>();
 
     /** The failures that only the base has shown. Of several with the same title, the first is kept. */
@@ -55,7 +58,13 @@ final class Triage {
         this.bugs = new Bugs(run.judge(), interimFiles);
     }
 
-    /** Judges the failures of a job, and returns what this has cost, in steps of the search budget. */
+    /**
+     * Judges some failing programs. For each, {@code ours()} has the failures of the kernel under test, and
+     * {@code theirs()} has the failure of the base, if any.
+     *
+     * @param strategy the name of the search strategy or litmus test that has found them
+     * @return the work that this took, in the unit of the search's budget: average system calls
+     */
     long judge(String strategy, List<JobResult.Failed> failures) {
         long costBefore = run.cost();
         for (JobResult.Failed failure : failures) {
@@ -73,9 +82,9 @@ final class Triage {
                 hasNewBug = firstNewBug() != null;
             }
         }
-        // Remove the watcher that showJudging() has installed.
+        // Remove the progress callback that showJudging() has installed.
         run.judge().reportProgressTo(activity -> {});
-        // Hand the judge's guests back to the threads of the search.
+        // Release the VMs that the judge has used, so that the threads of the search can use them again.
         run.releaseVms();
         return MeteredKernel.steps(run.cost() - costBefore);
     }
@@ -90,15 +99,15 @@ final class Triage {
     }
 
     /**
-     * Whether a failure is just another case of a known bug. A bug of a released kernel fails thousands of programs,
-     * and the judge needs to see only the first.
+     * Whether a failure is just another case of a known bug, so that the judge can be skipped. One bug of a released
+     * kernel can make thousands of programs fail, and the judge needs to see only the first.
      */
     private boolean repeatsKnownBug(JobResult.Failed failure) {
         Finding onTested = new Finding(failure.program(), failure.ours().get(0));
         Finding onBase = failure.theirs();
         boolean sameOnBase = onBase != null && isSameFailure(onBase.failure(), onTested.failure());
-        // Without a base, the judge can be skipped only for a program with a single failure. Otherwise a known first
-        // failure would hide the program's other failures.
+        // With a base, the base must have failed in the same way. Without a base, the program must have only one
+        // failure: just the first is compared below, and a second failure could be new.
         boolean soleFailureWithoutBase = run.base() == null && failure.ours().size() == 1;
         if (!soleFailureWithoutBase && !sameOnBase) {
             return false;
@@ -107,7 +116,10 @@ final class Triage {
                 .anyMatch(bug -> bug.isKnown() && bug.signature().covers(onTested.signature()));
     }
 
-    /** Whether both kernels fail in the same way at the same call, and the tested kernel does not crash alone. */
+    /**
+     * Whether both kernels fail in the same way at the same call. A crash of only the tested kernel makes the failures
+     * different.
+     */
     private static boolean isSameFailure(Failure onBase, Failure onTested) {
         boolean onlyTestedCrashed = onTested.includesCrash() && !onBase.includesCrash();
         return onBase.sameAs(onTested) && onBase.call() == onTested.call() && !onlyTestedCrashed;
@@ -122,7 +134,7 @@ final class Triage {
     /**
      * Adds all bugs to the run's summary, and deletes their temporary files.
      *
-     * @param completed whether the search ended normally; otherwise the files of unshrunk failures stay
+     * @param completed whether the search ended normally. If not, the file of a failure that is not yet shrunk is kept
      */
     void report(boolean completed) {
         for (Bug bug : bugs.all()) {

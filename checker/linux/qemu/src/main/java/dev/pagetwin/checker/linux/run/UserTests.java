@@ -22,13 +22,15 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The user's own tests, as given to {@code linux run} or {@code linux check --run}. They are litmus tests (short lists
- * of system calls, run by {@link LitmusRun}) and programs in C. They are first {@link #read}, so that mistakes show
- * before anything is built, then compiled, and then run on a booted kernel.
+ * The user's own tests, as given to {@code linux run} or {@code linux check --run}. There are two kinds: litmus tests
+ * (short lists of system calls, run by {@link LitmusRun}) and programs in C. The tests are {@link #read} before the
+ * kernel is built, so that mistakes in them show early. Then the programs are compiled, and all tests run on a booted
+ * kernel.
  *
- * @param exhaustive whether {@code delay=*} preempts at every instruction
+ * @param exhaustive whether a racing call that a litmus test marks with {@code delay=*} is preempted at every
+ *     instruction, and not only at a sample of them
  * @param programs the programs as the user has named them
- * @param compiled the programs, once they are ready to run
+ * @param compiled the compiled programs; empty until {@code compile} has been called
  */
 public record UserTests(
         List<Litmus> litmus, boolean exhaustive, List<UserProgram> programs, List<CompiledProgram> compiled) {
@@ -37,19 +39,20 @@ public record UserTests(
     /** The message of {@code linux run} if all tests pass. */
     public static final String PASSED = "no new failure";
 
-    /** The part of the progress that the tests take if a search follows. */
+    /** The share of the remaining progress bar that the tests take if a search for further failures follows them. */
     private static final double SHARE_BEFORE_SEARCH = 0.2;
 
     /**
-     * What the tests can use if the kernel was built from {@code --tree}.
+     * Extra information for the tests, which exists only if the kernel was built from a source tree ({@code --tree}).
      *
-     * @param coverage maps the changed lines to instructions; null without a series
-     * @param ranOnBase receives the instructions that programs run on the kernel without the series
+     * @param coverage maps the lines that the patch series changes to instructions; null without a series
+     * @param ranOnBase receives the instructions that the programs run on the base, the kernel without the series
      */
     public record TreeContext(BuiltTree kernels, @Nullable PatchCoverage coverage, BitSet ranOnBase) {}
 
     /**
-     * Reads files, directories of litmus tests, or standard input for {@code -}.
+     * Reads the tests that the arguments name. Each argument is a program, a litmus file, a directory of litmus files,
+     * or {@code -} for standard input.
      *
      * @param linux the tree of {@code --tree}, or null
      * @throws BadInput at the first mistake
@@ -72,13 +75,15 @@ public record UserTests(
         return new UserTests(litmus, exhaustive, programs, /* compiled= */ List.of());
     }
 
-    /** These tests with {@code --exhaustive} as given, even if it has no effect on them. */
+    /**
+     * A copy with {@code exhaustive} replaced. Unlike {@link #read}, this allows it even if no test has a use for it.
+     */
     public UserTests withExhaustive(boolean everyInstruction) {
         return new UserTests(litmus, everyInstruction, programs, compiled);
     }
 
     /**
-     * Compiles the programs for a kernel image.
+     * Returns a copy with the programs compiled, for testing a ready-made kernel image.
      *
      * @throws BadInput with the compiler's error
      */
@@ -86,7 +91,7 @@ public record UserTests(
         return compile(builder, /* changes= */ List.of(), /* selftests= */ List.of());
     }
 
-    /** Compiles the programs for a series, and adds its selftests. */
+    /** Returns a copy with the programs compiled, and with the kernel selftests that a patch series changes added. */
     public UserTests compile(ProgramBuilder builder, List<Series.FileChange> changes, List<CompiledProgram> selftests) {
         List<CompiledProgram> ready = new ArrayList<>();
         for (UserProgram program : programs) {
@@ -106,8 +111,10 @@ public record UserTests(
     }
 
     /**
-     * Runs the litmus tests, and then the programs. {@code treeContext} is null for a kernel image. The tests take
-     * {@code progressShare} of the remaining progress.
+     * Runs the litmus tests, and then the programs.
+     *
+     * @param treeContext null for a ready-made kernel image
+     * @param progressShare the share of the remaining progress bar that the tests take
      */
     public void run(KernelRun run, @Nullable TreeContext treeContext, double progressShare) {
         Debugger debugger = new Debugger(run, DebugRequest.NONE, treeContext == null ? null : treeContext.kernels());
@@ -116,6 +123,7 @@ public record UserTests(
             new LitmusRun(run, treeContext, debugger, litmus.get(i)).run(exhaustive, progressShare / testsLeft);
         }
         if (treeContext != null && !compiled.isEmpty()) {
+            // Tell the user if the kernel's config limits the address space that the programs can use.
             String config =
                     Directories.readLatin1(treeContext.kernels().patched().config());
             ProgramReport.addressSpaceLimit(config)

@@ -13,30 +13,34 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The shared knowledge of one search, like the corpus of a coverage-guided fuzzer. The {@link Scheduler} adds the
- * result of each job, and the {@link Source}s read the corpus to plan further jobs. Not thread-safe.
+ * Collects what a search for kernel bugs has learnt so far, like the corpus of a coverage-guided fuzzer. The
+ * {@link Scheduler} adds the result of each job (a batch of tests). The test generators ({@link Source}) read the
+ * corpus to plan further jobs. Not thread-safe.
  *
- * <p>The unit of knowledge is a {@link Transition}: one system call, made in one state of memory. Each transition goes
- * through four stages:
+ * <p>The basic test is a {@link Transition}. It builds a state of memory, makes one system call (a {@link Move}), and
+ * checks the result. A state is a <em>start state</em>, such as a swapped-out shared folio, followed by any earlier
+ * calls. Each transition goes through four stages here:
  *
  * <ol>
  *   <li>The {@link TransitionLog} stores it for the report. A failed transition goes no further.
- *   <li>{@link PatchProgress} notes how near its call came to the patch.
- *   <li>{@link PathOdds} learns which start states lead the call to the patch.
+ *   <li>{@link PatchProgress} notes how near its call came to the code that the patch changes.
+ *   <li>{@link PathOdds} learns from which start states the call reaches that code.
  *   <li>The {@link NoveltyTracker} tells whether it did something new, such as running new kernel code. If so, it joins
- *       the {@link #novelTransitions}, from which the sources derive new tests.
+ *       the {@link #novelTransitions}, from which the generators derive new tests.
  * </ol>
  */
 public final class Corpus {
     /**
-     * Worsens the {@link NovelTransition#rank} of a transition that has no call of its own. Such a transition is
-     * credited with the code of all calls that build its state and read it back, so it finds a new path too easily.
+     * Added to the {@link NovelTransition#rank} of a transition that only builds its state and reads the pages back,
+     * with no call to test. The code of all those auxiliary calls counts as its coverage, so it looks new too easily.
      */
     private static final int RANK_PENALTY_WITHOUT_CALL = 2;
 
     /** How near a transition has come to the patch. The nearest comes first. */
     public enum Distance {
-        /** The call ran a changed instruction, or behaves otherwise without the patch, or there is no patch. */
+        /**
+         * The call ran a changed instruction, or behaves differently without the patch. Also used if there is no patch.
+         */
         AT_PATCH,
         /** The call entered a changed function. */
         IN_CHANGED_FUNCTION,
@@ -66,7 +70,9 @@ public final class Corpus {
     private final NoveltyTracker noveltyTracker;
     private final List<NovelTransition> novelTransitions = new ArrayList<>();
 
+    /** The sum of all jobs' results; see {@link #total()}. */
     private final JobResult total = JobResult.empty();
+
     private final Set<State> statesWithPassedRace = new HashSet<>();
     private final DifferingStates differingStates = new DifferingStates();
     private boolean changesBehaviour;
@@ -74,8 +80,8 @@ public final class Corpus {
     /**
      * Creates an empty corpus.
      *
-     * @param buildsIndex whether the search builds the index of a base kernel's functions, and so needs only the code
-     *     that each call runs
+     * @param buildsIndex true if the search only records which calls reach each function of the unpatched kernel. Such
+     *     a search needs nothing but the code that each call runs
      */
     public Corpus(Kernels kernels, boolean buildsIndex) {
         this.kernels = kernels;
@@ -91,7 +97,9 @@ public final class Corpus {
         total.branches().addAll(result.branches());
         total.statistics().add(result.statistics());
         total.replayed().addAll(result.replayed());
+        // schedules() has the races between two calls that the job has run without a failure.
         result.schedules().forEach(passedRace -> statesWithPassedRace.add(passedRace.from()));
+        // Count the job's calls that were made in a state in which the two kernels differ.
         differingStates.countFollowingCalls(result);
         for (JobResult.PageDifference difference : result.pageDifferences()) {
             differingStates.add(difference);
@@ -109,7 +117,8 @@ public final class Corpus {
         changesBehaviour |= transition.hasDifferences() && transition.ranPatch();
         Distance distance = progress.add(transition, executed);
 
-        // A call that has never entered a changed function says nothing about which states lead there.
+        // PathOdds learns only from calls that have entered a changed function at least once, in any state. Other calls
+        // say nothing about which states lead to the patch.
         if (transition.hasCall() && progress.nearestDistanceOf(transition.move()) != Distance.ELSEWHERE) {
             pathOdds.add(transition, distance);
         }
@@ -163,22 +172,30 @@ public final class Corpus {
         return progress.maxUsefulDistance(total.coverage());
     }
 
-    /** Returns how near this call has ever come to the patch, in any state, process and pages. */
+    /**
+     * Returns how near this call has ever come to the patch, whatever the state, the process and the range of pages.
+     */
     public Distance nearestDistanceOf(Move move) {
         return progress.nearestDistanceOf(move);
     }
 
-    /** Estimates the chance that a call runs the same part of the patch if its start state gets another value. */
+    /**
+     * Estimates the chance that a transition's call still runs the same part of the patch if one property of its start
+     * state, such as the folio size, is changed to {@code other}.
+     */
     public double chanceToKeepPath(Transition transition, Dimension.Value other) {
         return pathOdds.chanceToKeepPath(transition, other);
     }
 
-    /** Whether a transition has run the patch without an injected failure. */
+    /** Whether a transition has run changed code without the help of fault injection. */
     public boolean hasRunPatchWithoutInjection() {
         return progress.hasRunPatchWithoutInjection();
     }
 
-    /** Whether the patch has run and made a difference. The difference may still prove to be noise. */
+    /**
+     * Whether a test has run changed code, and has behaved differently from the unpatched kernel. The difference may
+     * still prove to be noise.
+     */
     public boolean changesBehaviour() {
         return changesBehaviour;
     }
@@ -195,18 +212,19 @@ public final class Corpus {
         return log.transitions();
     }
 
-    /** Whether no report may name a state, because a call that leads to it may have shown a security bug. */
+    /** Whether reports must keep a state secret, because a call that leads to it may have shown a security bug. */
     public boolean isPrivate(State state) {
         return log.isPrivate(state);
     }
 
-    /** Counts the transitions that differ from the unpatched kernel, but whose state {@link #isPrivate}. */
+    /** Counts the transitions that behave differently on the unpatched kernel, and whose state must be kept secret. */
     public long privateDifferenceCount() {
         return log.countPrivateDifferences();
     }
 
     /**
-     * The coverage, branch outcomes, statistics and replayed counterexamples of all jobs. Its other lists are empty.
+     * The coverage, branch outcomes, statistics and replayed counterexamples of all jobs, added up in one
+     * {@link JobResult}. The other lists of that result stay empty.
      */
     public JobResult total() {
         return total;

@@ -14,26 +14,33 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Chooses the earlier test from which a {@link Source} derives its next test. Each source has a queue of its own, which
- * follows the {@link Corpus#novelTransitions} and leaves out those that are too far from the patch. Each time the queue
- * returns a transition, that transition has had a <em>turn</em>.
+ * Chooses the earlier test from which a test generator ({@link Source}) derives its next test, like the seed queue of
+ * a fuzzer. Each generator has a queue of its own.
+ *
+ * <p>A test is a {@link Transition}: one system call, made in one state of memory. The queue draws on the transitions
+ * that have found something new ({@link Corpus#novelTransitions}). It leaves out those whose call has not come near
+ * enough to the code that the patch changes. Each time the queue returns a transition, that transition has had a
+ * <em>turn</em>.
  *
  * <p>The queue alternates between two ways to choose:
  *
  * <ol>
  *   <li>It takes the most promising of all transitions, as rated by {@link #penalty}.
  *   <li>It finds the {@link TransitionGroup} that has had the fewest turns, and takes the most promising transition of
- *       that group. Without this, a hunk of the patch that most calls run would crowd out a hunk that few calls run.
+ *       that group. A group is, for example, all transitions that run one piece of the patch. Without groups, a piece
+ *       that most calls run would crowd out a piece that few calls run.
  * </ol>
  */
 public final class CorpusQueue {
     /** The penalty for each degree of {@link Distance} from the patch. It outweighs all other terms. */
     private static final int PENALTY_PER_DISTANCE = Short.MAX_VALUE;
 
-    /** What one earlier call adds to the {@link Transition#complexity} of a transition. */
+    /**
+     * This many points of {@link Transition#complexity} give a penalty of 1. One earlier call adds that many points.
+     */
     private static final int COMPLEXITY_PER_CALL = 2;
 
-    /** The penalty for a program whose results the specification does not judge. */
+    /** The penalty for a program whose results the specification leaves undefined, so that they cannot be checked. */
     private static final int PENALTY_IF_UNCHECKED = 2;
 
     /** A negative penalty, which favours a transition in which the kernel without the patch behaves differently. */
@@ -67,7 +74,7 @@ public final class CorpusQueue {
     }
 
     private final Corpus corpus;
-    /** Selects the transitions that the queue's source can use. */
+    /** Selects the transitions that this queue's generator can use. */
     private final Predicate<Transition> wanted;
 
     private final int maxTurns;
@@ -129,8 +136,8 @@ public final class CorpusQueue {
     }
 
     /**
-     * Takes up to {@code count} transitions whose start states have the same value in the given {@link Dimension}, for
-     * example the same folio size.
+     * Takes up to {@code count} transitions whose initial states of memory agree in one property ({@link Dimension}).
+     * For example, with the dimension "folio" they all have the same folio size.
      */
     public List<Transition> nextWithSameValueOf(int count, String dimension) {
         Transition first = poll();
@@ -224,13 +231,15 @@ public final class CorpusQueue {
     }
 
     /**
-     * Rates a candidate; the lowest penalty comes first. Apart from the constants above, each of these adds 1:
+     * Rates a candidate; the lowest penalty comes first. The constants {@code PENALTY_*} give three of the terms. Each
+     * of the following adds 1 more:
      *
      * <ul>
      *   <li>each point of the transition's {@link Corpus.NovelTransition#rank}, which is 0 for the most novel
      *       transitions;
      *   <li>each turn that the candidate has had;
-     *   <li>each earlier call in its state, and every two non-default values of its start state;
+     *   <li>each call that precedes the tested call;
+     *   <li>every two properties of the initial state of memory that differ from the default;
      *   <li>each doubling of the cost of its program;
      *   <li>each doubling of the turns that its type of call has had.
      * </ul>
@@ -243,8 +252,8 @@ public final class CorpusQueue {
         penalty += candidate.complexity / COMPLEXITY_PER_CALL;
         penalty += SearchBudget.costPenalty(transition.steps());
         penalty += bitLength(turnsByCallType[transition.move().type().ordinal()]);
-        // An UNCHECKED program is less useful, since the specification does not judge its results. A transition of the
-        // best rank is spared this penalty.
+        // An UNCHECKED program is less useful, since its results cannot be checked. A transition of the best rank is
+        // spared this penalty.
         boolean hasBestRank = candidate.novel.rank() == 0;
         if (!hasBestRank && transition.program().setup().has(Arg.UNCHECKED)) {
             penalty += PENALTY_IF_UNCHECKED;

@@ -12,8 +12,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the source lines between which a racing call was preempted, for the report of a litmus test. A program gives
- * that point only as a delay in instructions. So the call runs again, with its accesses to shared memory recorded.
+ * Finds the kernel source lines between which a system call was preempted in a race, for a test's report. The test
+ * program gives that point only as a <em>delay</em>: the number of instructions from the start of the call. So this
+ * class runs the call again, records when it accesses shared memory, and looks up the accesses around the delay.
  *
  * @param stacks maps instructions to source lines; null for a kernel image, which has no debug information
  */
@@ -21,28 +22,28 @@ public record RaceSourceLines(Runner runner, @Nullable Stacks stacks) {
     /** The source lines before and after a preemption, if neither is known. */
     private static final List<String> UNKNOWN_LINES = List.of("", "");
 
-    /** How many memory accesses on either side of a preemption are searched for an access in mm's own code. */
+    /** On each side of a preemption, at most this many accesses are examined to find one in mm or file system code. */
     private static final int MAX_ACCESSES_SEARCHED = 400;
 
     /**
-     * For the racing call at {@code index}, returns two source lines: its last access to shared memory before it is
-     * preempted, and its first one afterwards. An unknown line is empty.
+     * For the racing call at {@code index}, returns the source lines of two accesses to shared memory: the last before
+     * the preemption, and the first after it. An unknown line is the empty string.
      */
     public List<String> aroundPreemption(Program program, int index) {
         Stacks sourceLines = stacks;
         if (sourceLines == null) {
             return UNKNOWN_LINES;
         }
-        // The accesses are recorded while the call runs alone. The racing thread must exist in that run too, since
-        // creating it changes which pages are free. Race.FIRST_RACE has the calls that create it.
+        // The accesses are recorded while the call runs alone. The second thread of the race must exist in that run
+        // too, since creating it changes which pages are free. So prepend Race.FIRST_RACE, two calls that create it.
         Program threaded = new Program(program.setup(), Race.FIRST_RACE).followedBy(program.calls());
         PreemptionPoints points = PreemptionPoints.of(runner, threaded, index + Race.FIRST_RACE.size());
         int delay = program.calls().get(index).get(Arg.DELAY);
         if (points == null) {
             return UNKNOWN_LINES;
         }
-        // The accesses are keyed by the delay at which they happen. The recording may have ended before the delay of
-        // this race.
+        // accesses() maps each delay to the instructions that access shared memory at that moment. Give up if the
+        // recording was cut short before it got past the preemption.
         if (!points.complete() && points.accesses().higherKey(delay) == null) {
             return UNKNOWN_LINES;
         }
@@ -55,6 +56,7 @@ public record RaceSourceLines(Runner runner, @Nullable Stacks stacks) {
         return List.of(nearestInMm(sourceLines, before), nearestInMm(sourceLines, after));
     }
 
+    /** The source line of the first of these instructions that is in mm or file system code; empty if there is none. */
     private static String nearestInMm(Stacks stacks, List<Integer> accesses) {
         return stacks.firstPlaceInMmOrFs(
                 accesses.stream().distinct().limit(MAX_ACCESSES_SEARCHED).toList());

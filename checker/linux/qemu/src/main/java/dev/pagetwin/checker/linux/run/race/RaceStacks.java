@@ -17,20 +17,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Explains the failure of a race by the kernel stack at which one call was preempted for the other. The counterexample
- * gives that point only as a delay in instructions, which means nothing to a reader.
+ * Adds kernel stacks to the report of a bug in which two system calls race. Each stack shows where the first call was
+ * preempted so that the second could run. The failing program gives that point only as a number of instructions,
+ * which means nothing to a reader.
  */
 public final class RaceStacks {
     /**
-     * How many races of a program get a stack, since each costs a run. The last ones are taken, which are nearest to
-     * the failure.
+     * At most this many races of a program get a stack, since each stack costs another run of the program. The last
+     * races are chosen, because they are nearest to the failure.
      */
     private static final int MAX_RACES = 3;
 
     private RaceStacks() {}
 
     /**
-     * If the bug is new and its program has races, returns it with their stacks. Any other bug is returned unchanged.
+     * Returns the bug with the stacks of its races added. The bug is returned unchanged if its program has no race, if
+     * it is not confirmed as a new bug, or if the user has interrupted the run.
      */
     public static Bug withStacks(Bug bug, Runner runner, Stop stop) {
         Finding finding = bug.finding();
@@ -63,11 +65,15 @@ public final class RaceStacks {
                 bug.attempts());
     }
 
-    /** The numbers (from 1) of the calls that begin the program's last races. Each races with the call after it. */
+    /**
+     * For each of the program's last races, the number of its first call, counted from 1. That call races with the call
+     * after it.
+     */
     private static List<Integer> firstCallsOfLastRaces(Program program) {
         List<Integer> numbers = new ArrayList<>();
         for (int i = 0; i < program.calls().size(); i++) {
             Call call = program.calls().get(i);
+            // A race that begins with a sleep has no kernel work to preempt.
             if (call.has(Arg.RACE) && call.type() != CallType.SLEEP) {
                 numbers.add(i + 1);
             }

@@ -28,33 +28,33 @@ import java.util.function.BiFunction;
  * a difference from the unpatched kernel that the specification allows.)
  *
  * <ol>
- *   <li>During the searches, {@link Blame} and {@link ChangeBlame} register a {@link CulpritQuery} for each
- *       test result to explain.
+ *   <li>While the kernel is tested, {@link Blame} and {@link ChangeBlame} register a {@link CulpritQuery} for each
+ *       failure or behaviour change. The <em>culprit</em> is the patch that causes it.
  *   <li>Bisection needs further kernel builds, so it waits until the verdict is known. Then {@link #bisectAndExplain}
  *       builds and boots kernels from the middle of the series. Version N is the kernel with the first N patches
- *       applied. Each version is tested for all results whose bisection can use it.
+ *       applied. One build serves all queries for which that version is worth testing.
  *   <li>The culprit is added to each test result.
  * </ol>
  */
 final class Attribution {
     /**
-     * Limits the bisection of results that do not fail the run, such as behaviour changes. A kernel is built for them
-     * only while bisection has built fewer than this many kernels in all. A few more builds would cost as much as the
-     * whole search.
+     * Limits the builds for behaviour changes and other results that do not fail the run. Their bisection stops once
+     * this many kernels have been built, counting the builds for failures too. The limit is low because a few builds
+     * take as long as the whole search for failures.
      */
     private static final int MAX_BUILDS_FOR_CHANGES = 1;
 
     private final RunContext context;
     private final Map<TestKey, CulpritQuery> queriesByTest = new HashMap<>();
 
-    /** The lines about the bisection, for the complete report. */
+    /** The notes about the bisection, which only the detailed form of the report shows. */
     private final List<KernelReport.Note> notes = new ArrayList<>();
 
     private int kernelsBuilt;
 
     /**
-     * Identifies a test result. The name alone would be ambiguous, since all failures of a replayed file are named
-     * after that file.
+     * Identifies a test result. The name alone would be ambiguous: when a saved counterexample is replayed, all its
+     * failures get the name of its file.
      */
     private record TestKey(String test, String message) {
         static TestKey of(TestResult result) {
@@ -65,7 +65,7 @@ final class Attribution {
     /**
      * A test result whose culprit is sought.
      *
-     * @param session the session that found the result; the symptom shows with the kernel config of this session
+     * @param session the round of testing that found the result. Bisection builds with that round's kernel config
      * @param symptom tests whether a kernel shows the result
      * @param bisection the patches that are still suspected
      * @param addCulprit adds the culprit to the test result
@@ -117,7 +117,10 @@ final class Attribution {
         return report.withExplanations(this::withCulprit, notes);
     }
 
-    /** Whether to build another kernel for a query. Only the bisection of a failure is always completed. */
+    /**
+     * Whether to build another kernel for a query. A failure is always bisected to the end. Any other result gets a
+     * build only within {@link #MAX_BUILDS_FOR_CHANGES}, and not if coverage already points to a single patch.
+     */
     private boolean deservesBuild(CulpritQuery query, boolean isFailure) {
         Bisection bisection = query.bisection();
         if (context.stop().shouldStop() || bisection.nextVersionToTest().isEmpty()) {
@@ -143,6 +146,7 @@ final class Attribution {
         Progress progress = OverallProgress.unmeasured(context, "bisecting at " + name);
         try (KernelBuilder builder = leading.target().builder(context.withProgress(progress));
                 Guests guests = new Guests()) {
+            // Patches are indexed from 0, and after() gives the files as they are after that patch.
             Build build =
                     builder.build(series, series.patches().get(version - 1).after());
             progress.at("testing", /* steps= */ 0, /* max= */ 0);

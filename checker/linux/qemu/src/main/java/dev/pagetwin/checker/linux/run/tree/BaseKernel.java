@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The base of a series, which is the kernel without its patches, booted under QEMU.
  *
  * <p>The base has two uses. A failure is blamed on the series only if the base does not have it. And only the base can
- * run the lines that the series deletes or rewrites, so its guest records coverage of those lines.
+ * run the lines that the series deletes or rewrites, so its VM records coverage of those lines.
  */
 final class BaseKernel {
     private final VmConfig vm;
@@ -34,7 +34,7 @@ final class BaseKernel {
     /** The requests that the executor (the test program in the guest) could not complete at boot. */
     private final List<ExecutorError> bootErrors;
 
-    /** The base's features, or null until it is probed. */
+    /** The kernel features that the base supports, or null until {@link #features} has detected them. */
     private @Nullable Capabilities features;
 
     private BaseKernel(VmConfig vm, Runner runner, DeletedLines deletedLines, List<ExecutorError> bootErrors) {
@@ -60,13 +60,13 @@ final class BaseKernel {
         session.context().progress().at("booting the base", /* steps= */ 0, /* max= */ 0);
         Runner runner = guests.runner(vm);
         try {
-            // The base may reject a --set, for example of a knob that the series adds. The base then runs without that
-            // setting.
+            // The base may reject a sysfs or sysctl setting from --set, for example one that the series introduces. The
+            // base then runs without that setting.
             Map<Setting, String> refused = vm.refusedSettings(runner.vm());
             refused.forEach((setting, error) ->
                     session.summary().note(Topic.BASE, "runs without --set " + setting + ": " + error));
             if (!refused.isEmpty()) {
-                // Drop the refused settings from the config, so that every runner of the base boots the same guest.
+                // Drop the refused settings, so that every VM that is later booted for the base is set up alike.
                 vm = vm.withSettings(vm.settings().stream()
                         .filter(setting -> !refused.containsKey(setting))
                         .toList());
@@ -96,9 +96,9 @@ final class BaseKernel {
     }
 
     /**
-     * Returns the features of the base, which the first call detects by running small test programs, the
-     * <em>probes</em>. If the probes crash, the run becomes INCONCLUSIVE, and the features of the patched kernel are
-     * returned instead.
+     * Returns the kernel features that the base supports. The first call detects them by running small test programs,
+     * the <em>probes</em>. If a probe crashes the base, the verdict becomes INCONCLUSIVE, and {@code patched}, the
+     * features of the patched kernel, are returned instead.
      */
     Capabilities features(Capabilities patched, KernelSummary summary) {
         Capabilities probed = features;
@@ -110,9 +110,9 @@ final class BaseKernel {
     }
 
     private Capabilities probe(Capabilities patched, KernelSummary summary) {
-        // Release the booted guests, so that the runner below can reuse them.
+        // Probe with a separate runner, so that deleted lines which only a probe runs do not count as covered. Closing
+        // the main runner just frees its booted VMs for the new runner. The main runner stays usable.
         runner.close();
-        // Use a separate runner, so that deleted lines which only a probe runs do not count as covered.
         try (Runner prober = new Runner(runner.image())) {
             return FeatureProbe.features(prober);
         } catch (GuestException | Runner.Crash e) {

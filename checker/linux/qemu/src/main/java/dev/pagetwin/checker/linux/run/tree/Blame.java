@@ -28,15 +28,18 @@ import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Adds to each new failure of a {@link Session} what the author of the series needs to know: the changed line to look
- * at, the first failing patch, and a report with a C reproducer that can be mailed.
+ * Adds to each new failure what the author of a patch series needs to know: the changed line to look at, the first
+ * failing patch, and a report with a C reproducer that can be mailed. One instance handles one {@link Session}, which
+ * is one round of testing the patched kernel against the base (the kernel without the series).
  *
- * <p>The work has two parts. All that needs the session's guests is done here, while they are still booted: finding the
- * changed code that the failing program runs, reading its pages, and testing the reproducer. Finding the patch needs
- * further kernel builds, so this class only registers the failure with {@link Attribution}, which bisects after the
- * verdict and then lets {@link PatchReport} write the report.
+ * <p>The work has two parts:
  *
- * <p>"The base" is the kernel without the series.
+ * <ol>
+ *   <li>This class does everything that needs the session's VMs, while they are still booted. It finds the changed code
+ *       that the failing program runs, reads the state of the program's pages, and tests the reproducer.
+ *   <li>Finding the patch needs further kernel builds, so this class only registers the failure with
+ *       {@link Attribution}. After the verdict, that class bisects, and lets {@link PatchReport} write the report.
+ * </ol>
  */
 final class Blame {
     private final KernelPair pair;
@@ -60,8 +63,8 @@ final class Blame {
     }
 
     /**
-     * Returns all results of the session, with the failures explained. The list starts with the features in which the
-     * two kernels differ.
+     * Returns all results of the session, with the failures explained. The list starts with a result for each kernel
+     * feature, such as zswap, that only one of the two kernels supports.
      *
      * @param run null if the patched kernel has not booted
      */
@@ -83,7 +86,7 @@ final class Blame {
         return results;
     }
 
-    /** Explains a feature that only one of the kernels has, unless the user's baseline accepts that. */
+    /** Explains a feature that only one of the kernels has, unless the user's {@code --baseline} file accepts that. */
     private TestResult explainFeature(TestResult difference, Capabilities patched) {
         if (!session.context().failsRun(difference) && !difference.isInconclusive()) {
             return difference;
@@ -104,22 +107,21 @@ final class Blame {
         if (base == null) {
             return VerdictTable.judge(new FailureWithoutBase(test));
         }
-        // The patched kernel has not booted, so the boot itself is the symptom.
+        // If the patched kernel has not booted, the bisection tests whether each kernel boots.
         if (run == null) {
             return bisectLater(
                     withChangedLine(test), Symptom.ofBoot(base.bootErrors()), Hint.NONE, patchReport::explainBoot);
         }
         Finding finding = run.regressions().get(test.name());
-        // The failure has no program that is shown to be a regression, so there is nothing to bisect with.
+        // regressions() has the failing programs that the series is shown to cause. Bisection needs such a program.
         if (finding == null) {
             return withChangedLine(test);
         }
         boolean isFirstOfItsTitle = bisectedTitles.add(finding.failure().title());
-        // A failure with a title that was seen before is bisected only if it has its own counterexample file, since
-        // each file gets a report that names the patch.
-        return isFirstOfItsTitle || test.counterexample() != null
-                ? explainProgram(test, finding, run, base)
-                : withChangedLine(test);
+        // Bisect only the first failure with each title, to save time. But always bisect a failure that has its own
+        // counterexample file, since each such file gets a report that names the patch.
+        boolean needsBisection = isFirstOfItsTitle || test.counterexample() != null;
+        return needsBisection ? explainProgram(test, finding, run, base) : withChangedLine(test);
     }
 
     /** Collects the evidence on a failing test program, and registers it for bisection. */
@@ -129,18 +131,17 @@ final class Blame {
         FailingProgramRuns reruns = new FailingProgramRuns(pair, base);
         CoverageReport changedCodeOfLastProgram = reruns.changedLinesOf(finding::coverageOn);
         CoverageReport changedCodeOfEarlierPrograms = reruns.changedLinesOf(finding::earlierCoverageOn);
-        // Some failures need earlier programs in the same boot. If the failing program runs no changed code, then an
-        // earlier program has caused the damage.
+        // Some failures show only after earlier programs have run in the same boot. If the failing program itself runs
+        // no changed code, then an earlier program has caused the damage.
         boolean blamesEarlier = !finding.earlier().isEmpty()
                 && changedCodeOfLastProgram.functionsThatRan().isEmpty();
         PatchReport.CodeThatRan ran = new PatchReport.CodeThatRan(
                 changedCodeOfEarlierPrograms,
                 changedCodeOfLastProgram,
-                blamesEarlier ? changedCodeOfEarlierPrograms : changedCodeOfLastProgram);
+                /* suspect= */ blamesEarlier ? changedCodeOfEarlierPrograms : changedCodeOfLastProgram);
         TestResult withHtml = new FailurePages(run).withHtmlReport(test, finding, cex);
         StateTable pages = new FailurePages(run).table(finding);
-        // The reproducer is tested on this session's guests, which are shut down by the time that bisection has found
-        // the patch.
+        // Make and test the reproducer now. By the time that bisection has found the patch, the VMs are shut down.
         Reproducers.Reproducer reproducer = file == null ? null : reruns.makeReproducer(cex, run);
         // Tells the bisection which patches have code that the failure runs.
         Hint hint = new Hint(
@@ -178,11 +179,16 @@ final class Blame {
         return test;
     }
 
-    /** Gives a new failure the location of a changed line, unless it already points into a user's test file. */
+    /**
+     * Points a new failure at the changed line that most likely causes it. A failure that already points at a line of
+     * the user's own test stays as it is.
+     */
     private TestResult withChangedLine(TestResult test) {
+        // A failure that has a location but no counterexample file comes from a test that the user has written.
         boolean pointsIntoUsersTest = test.location() != null && test.counterexample() == null;
         return test.isNewFailure() && !pointsIntoUsersTest
-                ? PatchReport.withLikeliestLine(test, "Divergence", coverage, /* suspect= */ hunk -> true)
+                ? PatchReport.withLikeliestLine(
+                        test, /* rule= */ "Divergence", coverage, /* isOfBlamedPatch= */ hunk -> true)
                 : test;
     }
 }

@@ -6,19 +6,21 @@ import dev.pagetwin.checker.linux.search.SearchBudget;
 import java.util.Set;
 
 /**
- * Divides the user's budget among the searches of one check. A budget is counted in steps, where one step is the work
- * of an average system call.
+ * Divides the user's budget among the searches for failures that {@code linux check} runs on a patch series. A budget
+ * is counted in steps, where one step is the work of an average system call.
  *
- * <p>Besides the first search, a check may search for deleted lines that have not run ({@link CoverageStage}), and on
- * kernels with lockdep ({@link LockdepStage}). By default each of these gets its own budget on top of the first. With
- * {@code --steps} they share that number by the weights of {@link Purpose}, and the share of a search that turns out
- * not to be needed stays unused.
+ * <p>The first search always runs. Further searches may follow, to cover the lines that the series deletes
+ * ({@link CoverageStage}), and to test kernels with lockdep ({@link LockdepStage}).
+ *
+ * <p>By default, each further search gets a budget of its own. With {@code --steps}, all planned searches share the
+ * given steps, by the weights of {@link Purpose}. For example, 900 steps give 600 to the first search and 300 to
+ * lockdep, if only these two are planned. If a planned search turns out to be unnecessary, its share stays unused.
  *
  * @param given the user's budget
  * @param planned the kinds of search that the series may need
  */
 record Budgets(Budget given, Set<Purpose> planned) {
-    /** The default budget of a further search that only repeats calls which are known to reach the patch. */
+    /** The default budget in {@link #forKnownCode}: a quarter of the first search's default. */
     private static final long SHORT_SEARCH_STEPS = SearchBudget.FOR_PATCH.steps() / 4;
 
     /** The purpose of a search, with its weight when {@code --steps} is divided. */
@@ -40,28 +42,36 @@ record Budgets(Budget given, Set<Purpose> planned) {
         return steps == null ? given : new Budget(given.time(), share(steps, Purpose.FIRST, /* searches= */ 1));
     }
 
-    /** The budget for code that no search has run yet. {@code searches} is the number with this purpose. */
+    /**
+     * The budget of a further search that must find calls which reach code that has not run yet.
+     *
+     * @param searches how many searches divide the share of {@code purpose} among them
+     */
     Budget forNewCode(Purpose purpose, int searches) {
         return given.steps() == null ? Budget.DEFAULT : forKnownCode(purpose, searches);
     }
 
-    /** The budget for code that another search has run. {@code searches} is the number with this purpose. */
+    /**
+     * The budget of a further search that starts from calls which are already known to reach the patch.
+     *
+     * @param searches how many searches divide the share of {@code purpose} among them
+     */
     Budget forKnownCode(Purpose purpose, int searches) {
         Long steps = given.steps();
         return new Budget(/* time= */ null, steps == null ? SHORT_SEARCH_STEPS : share(steps, purpose, searches));
     }
 
     /**
-     * How the first search gets the base's index, which records the calls that reach each kernel function. Building it
-     * is slow, so that search first tries for a while without it.
+     * Returns the budgets for the first search's <em>index</em>, a cached record of which calls reach each function of
+     * the unpatched kernel. Building the index is slow, so the search first runs for some steps without it.
      */
     KernelSearch.Indexing indexingOfFirstSearch() {
         return new KernelSearch.Indexing(totalBudget().forIndex(), totalBudget().stepsBeforeIndex());
     }
 
     /**
-     * How a further search gets the base's index: at once. The budget for building it is the same in all searches and
-     * for all series, so that they find the same index in the cache.
+     * Returns the budgets for a further search's index. Such a search uses the index from its first step. The budget
+     * for building the index is the same as in the first search, so that both find the same index in the cache.
      */
     KernelSearch.Indexing indexingOfFurtherSearch() {
         return new KernelSearch.Indexing(totalBudget().forIndex(), /* earlySearchSteps= */ 0);

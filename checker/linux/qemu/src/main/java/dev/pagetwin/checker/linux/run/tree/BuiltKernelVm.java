@@ -8,32 +8,33 @@ import dev.pagetwin.checker.linux.series.kbuild.Build;
 import java.nio.file.Path;
 
 /**
- * Configures the QEMU guest for a kernel that was built from the tree. The guest's memory and boot parameters follow
- * from the kernel's config and from the user's options.
+ * Configures the QEMU guest for a kernel that pagetwin has built from source. The guest's memory and boot parameters
+ * follow from the kernel's config and from the user's options.
  */
 final class BuiltKernelVm {
     /** The unit in which memory is added. With 4 KB pages and the default config, each NUMA node gets one unit. */
     private static final int UNIT_MEGABYTES = 96;
 
     /**
-     * For each 16 MB of the kernel image, a node gets another {@link #UNIT_MEGABYTES}. The default image is far smaller
-     * than that.
+     * For each full 16 MB of the kernel image, a node gets another unit of memory. The default image is far smaller
+     * than 16 MB, and so adds nothing.
      */
     private static final long IMAGE_BYTES_PER_UNIT = 16 << 20;
 
     private BuiltKernelVm() {}
 
-    /** The guest for one of the kernels, with the user's settings. */
+    /** Returns the guest for {@code build}, with the user's options from {@code target}. */
     static VmConfig of(Build build, LinuxTarget target) {
         String config = Directories.readLatin1(build.config());
         // The kernel needs no modules, so this directory need not exist.
         Path modules = build.directory().resolve("no-modules");
         KernelImage image = new KernelImage(build.release(), build.release(), build.image(), modules);
         int megabytes = nodeMegabytes(config, build.image().toFile().length());
-        // The boot options for memory that this config asks for. If they include a CMA area, beside() makes that area
+        // The boot options for memory that this config asks for. If they include a CMA area, make that area at least
         // as large as the other memory of its node.
         MemoryOptions memory = MemoryOptions.of(config).withCmaAtLeast(megabytes);
-        // KASAN's quarantine keeps freed slab objects, which would count as leaked. So turn slab debugging off.
+        // KASAN's quarantine holds on to freed slab objects, so pagetwin's leak check would count them as leaked.
+        // "slub_debug=-" turns slab debugging off, and with it the check for slab leaks.
         String slabParameter = hasSoftwareKasan(config) ? "slub_debug=- " : "";
         VmConfig vm = target.setup().vm(image, megabytes + memory.cmaMegabytes());
         return vm.withParameters(slabParameter

@@ -16,10 +16,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The two kernels of a patch series, as {@link SeriesBuild} has built them: the base (without the patches) and the
- * patched kernel. The stages of a check use this record to map changed lines to instructions, and stack traces to
- * source lines.
+ * patched kernel. Its methods map changed lines to instructions, and stack traces to source lines.
  *
- * @param target the user's request, and the tools for it
+ * @param target the user's options, and the compilers and other tools
  * @param builder builds the kernels with only some of the patches, for bisection
  * @param base null if there is no patch, or the base does not build
  * @param stacks finds the source files and lines for stack traces of the patched kernel
@@ -69,8 +68,8 @@ record BuiltSeries(
     }
 
     /**
-     * Adds source files and line numbers to the stack traces in a result of the patched kernel. The result for a known
-     * failure stays as it is.
+     * Adds source files and line numbers to the stack traces in a result of the patched kernel. A failure that is known
+     * to occur without the series is returned unchanged.
      */
     TestResult withSourceLines(TestResult test) {
         return test.isKnownFailure() ? test : test.withDetail(stacks.withSourceLines(test.detail()));

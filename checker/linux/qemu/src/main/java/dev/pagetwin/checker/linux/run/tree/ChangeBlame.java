@@ -21,12 +21,17 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Asks {@link Attribution} for the patch that causes a behaviour change, which is a difference between the patched and
- * the unpatched kernel that the specification allows. To save kernel builds, it gives the bisection a hint: the patches
- * whose lines run in the example program of the change.
+ * Has {@link Attribution} bisect a patch series, to find the patch that causes a behaviour change. A behaviour change
+ * is a difference between the patched and the unpatched kernel that the specification allows.
+ *
+ * <p>Each change comes with an example program that shows it. To save kernel builds, this class tells the bisection
+ * which patches have lines that this program runs.
  */
 record ChangeBlame(KernelPair pair) {
-    /** Registers a change for bisection. Call the returned supplier only after {@link Attribution} has run. */
+    /**
+     * Registers a change for bisection. The returned supplier names the patch that causes the change. Call it only
+     * after {@link Attribution} has bisected.
+     */
     Supplier<String> registerForBisection(Change change) {
         Session session = pair.session();
         Hint hint = session.series().patches().size() == 1 ? Hint.NONE : likelyPatches(change);
@@ -41,17 +46,22 @@ record ChangeBlame(KernelPair pair) {
     }
 
     /**
-     * Finds the patches whose lines run in the last call of the change's example, or failing that in the whole program.
-     * The example is the shortest that shows the change, so its last call is the likeliest cause.
+     * Finds the patches whose lines run in the last call of the example program. That call is the likeliest cause,
+     * because the example is the shortest program that shows the change. If the call runs no changed line, the whole
+     * program is considered.
      */
     private Hint likelyPatches(Change change) {
         Program example = change.program();
+        // Calls are numbered from 1.
         int lastCall = example.calls().size();
         // Use a separate runner, so that these runs do not count towards the coverage of the series.
         try (Runner runner = new Runner(pair.patched().image())) {
             BitSet inLastCall = new BitSet();
-            if (runner.pauseAfter(/* earlier= */ null, ProgramSlice.through(example, lastCall - 1))
-                    .isPaused()) {
+            // Run all calls but the last, and pause. Then resume, and record the instructions of the last call.
+            Program beforeLastCall = ProgramSlice.through(example, lastCall - 1);
+            boolean hasReachedLastCall =
+                    runner.pauseAfter(/* earlier= */ null, beforeLastCall).isPaused();
+            if (hasReachedLastCall) {
                 runner.resume(example, /* unchecked= */ true)
                         .trace()
                         .code(lastCall, lastCall)
@@ -61,7 +71,8 @@ record ChangeBlame(KernelPair pair) {
             if (!patches.isEmpty()) {
                 return new Hint(patches, "in the last call");
             }
-            Trace whole = runner.run(List.of(), change.counterexample().program(), /* profile= */ false)
+            Trace whole = runner.run(
+                            /* earlier= */ List.of(), change.counterexample().program(), /* profile= */ false)
                     .trace();
             return new Hint(patchesOf(whole.coverage()), "in this program");
         } catch (GuestException | Runner.Crash e) {

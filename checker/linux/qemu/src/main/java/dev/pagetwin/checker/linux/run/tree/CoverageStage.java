@@ -25,15 +25,16 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * The stage of a check that measures which changed lines of the series have run.
+ * The stage of {@code linux check} that measures which changed lines of a patch series have run.
  *
- * <p>The patched kernel records its added lines during the search. A deleted line exists only in the base, the kernel
- * without the series, so covering it takes up to two more steps:
+ * <p>The coverage of added lines is already known from the first search for failures, which ran test programs on the
+ * patched kernel. A deleted line exists only in the base, the kernel without the series. Covering the deleted lines
+ * takes up to two more steps:
  *
  * <ol>
- *   <li>{@link #runSamplesOnBase} runs some programs of the search on the base.
- *   <li>If too few lines have run even then, {@link #searchDeletedLines} searches the base for calls that reach the
- *       rest.
+ *   <li>{@link #runSamplesOnBase} runs a sample of the first search's programs on the base.
+ *   <li>If too few deleted lines have run even then, {@link #searchDeletedLines} searches the base for system calls
+ *       that reach the remaining lines.
  * </ol>
  */
 record CoverageStage(KernelPair pair) {
@@ -56,8 +57,8 @@ record CoverageStage(KernelPair pair) {
             return results;
         }
         BitSet executed = (BitSet) results.ranOnBase().clone();
-        // Measure with a fresh runner, which takes over the booted guests. How much code the old runner has run depends
-        // on what was cached, and the report must not depend on the cache.
+        // Measure with a fresh runner. The old runner's coverage depends on which results were cached, and the report
+        // must not depend on the cache. Closing the old runner frees its booted VMs for the fresh runner.
         base.runner().close();
         try (Runner runner = new Runner(base.runner().image())) {
             base.deletedLines()
@@ -73,9 +74,11 @@ record CoverageStage(KernelPair pair) {
     }
 
     /**
-     * Searches the base for the deleted lines that have not run, if covering them would turn the coverage into a PASS.
-     * A deleted line counts as tested only when the patched kernel has made the calls that reach it on the base. So a
-     * second search then makes these calls on the patched kernel.
+     * Tries to cover the deleted lines that have not run yet. Does nothing unless the coverage is too low for a PASS,
+     * and covering these lines would make it high enough.
+     *
+     * <p>One search finds calls that reach the lines on the base. A second search then makes the same calls on the
+     * patched kernel, because only that tests whether deleting the lines has broken anything.
      */
     SeriesResults searchDeletedLines(SeriesResults earlier, Budgets budgets) {
         Session session = pair.session();
@@ -102,14 +105,15 @@ record CoverageStage(KernelPair pair) {
                 furtherSession, budgets.indexingOfFurtherSearch(), results, baseResults.callsReachingPatch());
         List<TestResult> changes = furtherSession.summary().changes();
         session.summary().addFurtherSearch(furtherSession.summary(), "for deleted lines", changes);
-        // Of the second search's results, keep only the problems and the behaviour changes.
+        // Of the second search's results, keep only new failures, inconclusive results, and differences in behaviour
+        // from the base.
         SeriesResults onlyProblems = patchedResults.withTests(patchedResults.problems());
         return results.plus(onlyProblems).plusTests(changes);
     }
 
     /**
-     * Searches the base for calls that run the {@code wanted} instructions. The base takes the role of both kernels, so
-     * that none of its bugs counts as new.
+     * Searches the base for calls that run the {@code wanted} instructions. A search always compares a tested kernel
+     * with a base. Here the base is passed as both, so that none of its bugs counts as new.
      */
     private SeriesResults searchBase(BaseKernel base, BitSet wanted, SeriesResults earlier, Budgets budgets) {
         Session furtherSession = pair.session()
@@ -118,17 +122,19 @@ record CoverageStage(KernelPair pair) {
         KernelSearch.TreeInputs tree = new KernelSearch.TreeInputs(
                 furtherSession.kernels(),
                 budgets.indexingOfFurtherSearch(),
-                UnaryOperator.identity(),
-                ChangeResults.Policy.LENIENT,
+                /* baseFeatures= */ UnaryOperator.identity(),
+                /* changePolicy= */ ChangeResults.Policy.LENIENT,
                 needsMoreCoverage,
                 /* firstTransitions= */ List.of(),
                 /* changedSourceFunctions= */ Set.of());
+        // The search aims at "changed code", so declare the wanted instructions as changed.
         VmConfig vm = base.vm().withChangedCode(wanted);
         List<State> callsReachingPatch = new ArrayList<>();
         try (Guests guests = new Guests()) {
             Runner runner = guests.runner(vm);
             KernelRun finishedRun = furtherSession.run(
                     vm, runner, base, run -> callsReachingPatch.addAll(new KernelSearch(run).check(tree)));
+            // finishedRun is null if the base has not booted.
             BaseFailures failures = finishedRun == null
                     ? BaseFailures.NONE
                     : finishedRun.judge().baseFailures();

@@ -27,10 +27,11 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The patched kernel and its base (the kernel without the series), booted for one {@link Session}. The stages of
- * {@link LinuxRun} use a pair to run a command on the patched kernel, with the base at hand to tell new failures from
- * old failures.
+ * A kernel with a patch series and its base (the kernel without the series), booted together. {@link LinuxRun} uses a
+ * pair to run a command, such as a search for failures, on the patched kernel. The base tells new failures from old
+ * failures.
  *
+ * @param session the budget, settings and results of this round of testing
  * @param coverage maps the changed lines to instructions of the patched kernel
  * @param vm the guest of the patched kernel, which reports the changed code that it runs
  * @param patched runs programs in that guest
@@ -52,8 +53,8 @@ record KernelPair(
     }
 
     /**
-     * Like {@link #boot}, but also boots guests in the background. Until the search starts, only one thread has work.
-     * So a second thread uses that time to boot the guests that the search's first two threads will need.
+     * Like {@link #boot}, but also boots spare guests in the background, for the first two threads of a search. Only
+     * one thread is busy until the search starts, so a second thread is free to do that.
      */
     static KernelPair bootForSearch(Session session, PatchCoverage coverage, Guests guests) {
         if (session.settings().cluster() != null || session.settings().threads(session.context()) == 1) {
@@ -61,13 +62,14 @@ record KernelPair(
         }
         VmConfig vm = patchedVm(session, coverage);
         Runner patched = guests.runner(vm);
-        // A search that ends at its first failure may never need guests for a second thread.
+        // With --fail-fast, the search may end before its second thread starts. So boot only for the first thread.
         boolean mayEndEarly = session.request().failFast();
         int patchedGuests = mayEndEarly ? 1 : 2;
         guests.bootAhead(patched, patchedGuests);
         BaseKernel base = BaseKernel.boot(session, coverage, guests);
         if (base != null && !mayEndEarly) {
-            guests.bootAhead(base.runner(), 1);
+            // The first thread uses the base's guest that has just booted. This guest is for the second thread.
+            guests.bootAhead(base.runner(), /* count= */ 1);
         }
         return new KernelPair(session, coverage, vm, patched, base);
     }
@@ -84,7 +86,8 @@ record KernelPair(
     }
 
     /**
-     * Runs a command on the patched kernel. Returns its coverage, and its results as {@link Blame} has explained them.
+     * Runs a command on the patched kernel, and returns the coverage and the test results. {@link Blame} adds to each
+     * new failure the changed code that probably causes it.
      */
     SeriesResults runAndBlame(Consumer<KernelRun> command) {
         KernelRun run = session.run(vm, patched, base, command);
@@ -93,7 +96,7 @@ record KernelPair(
             session.summary().endAtBoot();
         }
         OverallProgress.beginStage(session.context(), BLAME_PROGRESS);
-        // Copy the coverage first: the runs that assign blame do not count as tests of the series.
+        // Copy the coverage first. Blame runs the failing programs again, and those runs must not count as coverage.
         BitSet executed = (BitSet) patched.coverage().clone();
         List<TestResult> tests = new ArrayList<>(new Blame(this, executed).explain(run));
         if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) {
@@ -113,10 +116,11 @@ record KernelPair(
     /**
      * Searches for failures in the changed code, and records in {@code run} the calls that reached it.
      *
-     * @param index how to get the base's index of the calls that reach each function, or null to do without one
-     * @param earlier what other sessions have run. The search is extended only for changed lines that no session has
-     *     run
-     * @param firstCalls calls that are known to reach the changed code, which the search makes first
+     * @param index how to get the index, a record of which calls reach each function of the base; null to do without it
+     * @param earlier the results of earlier searches. The lines that they have covered count when this search decides
+     *     whether to go on beyond its budget
+     * @param firstCalls calls that are known to reach the changed code, which the search makes first. Each is given as
+     *     the state of memory after the call
      */
     void search(KernelRun run, KernelSearch.@Nullable Indexing index, SeriesResults earlier, List<State> firstCalls) {
         CoverageGate gate = session.request().coverageGate();
@@ -153,7 +157,9 @@ record KernelPair(
     }
 
     /**
-     * How a search reports behaviour changes. Under {@code --no-functional-change}, this also reports a missing base.
+     * Returns how a search reports differences in behaviour between the two kernels. With
+     * {@code --no-functional-change}, any difference is a failure. That option needs a base, so this method also tells
+     * the summary if the base is missing.
      */
     ChangeResults.Policy changePolicy() {
         boolean strict = session.request().noFunctionalChange();

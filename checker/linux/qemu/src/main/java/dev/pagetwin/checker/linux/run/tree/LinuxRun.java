@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * The commands {@code check}, {@code run}, {@code explore}, {@code replay} and {@code shrink} on a source tree, once
- * {@link OpenSeries} has built its kernels. Each command distinguishes two cases:
+ * Runs the commands {@code check}, {@code run}, {@code explore}, {@code replay} and {@code shrink} on the kernels that
+ * {@link OpenSeries} has built from a source tree. Each command distinguishes two cases:
  *
  * <ul>
  *   <li>With a patch series, a {@link KernelPair} tests the patched kernel against its base, the kernel without the
@@ -45,7 +45,9 @@ final class LinuxRun {
     private final KernelSummary summary;
     private final Guests guests;
 
-    /** The failures that the {@link ModelStage} has found. */
+    /**
+     * The failures that {@link ModelStage} has found before the build, by running changed C files in the Java model.
+     */
     private final List<TestResult> modelFailures;
 
     LinuxRun(Session session, Guests guests, List<TestResult> modelFailures) {
@@ -65,6 +67,7 @@ final class LinuxRun {
         }
         PatchCoverage coverage = readCoverage();
         SeriesCheck check = new SeriesCheck(session, coverage, modelFailures);
+        // A search is pointless if, for example, the series changes only comments.
         if (!check.isWorthSearching()) {
             return tests.isEmpty() ? check.reportWithoutBoot() : run(tests);
         }
@@ -78,8 +81,8 @@ final class LinuxRun {
         }
         KernelPair pair = KernelPair.boot(session, readCoverage(), guests);
         return testOnce(pair, run -> {
-            // Forget the lines that ran while small test programs detected the kernel's features. Only the boot and the
-            // user's tests count as coverage.
+            // After the boot, pagetwin has run small programs to detect the kernel's features. Only the boot and the
+            // user's tests should count as coverage, so reset the coverage to that of the boot.
             BitSet coverageOfBoot = run.runner().vm().bootTrace().coverage();
             run.runner().coverage().and(coverageOfBoot);
             tests.run(run, pair.forUserTests(run), /* progressShare= */ 1);
@@ -88,7 +91,7 @@ final class LinuxRun {
         });
     }
 
-    /** Runs the one search that the request describes. */
+    /** Runs the command {@code explore}: a single search for failures, with the options in {@code request}. */
     KernelReport explore(ExploreRequest request) {
         if (!hasSeries()) {
             return runWithoutSeries(
@@ -128,12 +131,15 @@ final class LinuxRun {
         return kernels.coverage();
     }
 
-    /** Runs a command once on the booted kernels, and reports. Unlike {@link #check}, it adds no further searches. */
+    /**
+     * Runs a command on the patched kernel of a series, and makes the report. Unlike {@link #check}, this starts no
+     * further searches, for deleted lines or with lockdep.
+     */
     private KernelReport testOnce(KernelPair pair, Consumer<KernelRun> command) {
         CoverageStage coverageStage = new CoverageStage(pair);
 
         SeriesResults results = pair.runAndBlame(command);
-        // Cover the deleted lines, by running sample programs on the base.
+        // Only the base has the deleted lines. Cover them by running a sample of the command's programs there.
         results = coverageStage.runSamplesOnBase(results);
         results = results.plusTests(modelFailures);
         new LockdepStage(session).reportSkipped(results, "this command needs --lockdep for that");

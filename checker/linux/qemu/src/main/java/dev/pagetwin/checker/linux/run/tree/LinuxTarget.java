@@ -23,13 +23,13 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The target of {@code --tree}: a kernel source tree and a patch series. The kernel is built with and without the
- * series, and the patched kernel is tested against the unpatched kernel, which is called the base. This record holds
- * the options. {@link OpenSeries} does the builds, and {@link LinuxRun} the tests.
+ * What {@code pagetwin linux} tests when it is given {@code --tree}: a kernel source tree and a patch series. The
+ * kernel is built with and without the series, and the two builds are compared. This record holds the options.
+ * {@link OpenSeries} does the builds, and {@link LinuxRun} the tests.
  *
  * @param setup provides QEMU and the compilers
- * @param counterexampleFiles the counterexamples that a check replays first
- * @param model tests the changed C files that can run in the model
+ * @param counterexampleFiles the saved failing programs that {@code linux check} replays first
+ * @param model tests some changed C files without a kernel build, by running them in pagetwin's Java model of Linux
  */
 public record LinuxTarget(
         Request request, Setup setup, SearchSettings search, List<Path> counterexampleFiles, ModelCheck model)
@@ -37,15 +37,16 @@ public record LinuxTarget(
     /**
      * The user's options.
      *
-     * @param patch null for the tree's uncommitted changes
+     * @param patch the argument of {@code --patch}, or null to test the tree's uncommitted changes
      * @param config the file of {@code --config}, or null for the default config
      * @param addLockdep whether a series that changes locking is also checked on kernels with lockdep
      * @param append further parameters for the kernel's command line
      * @param settings the sysfs and sysctl files to write, from {@code --set}
-     * @param replayOptions the options that select this kernel, for the replay command
+     * @param replayOptions the options that select this kernel, for the replay command that a report prints
      * @param failUnder the percentage of the changed lines that must run
      * @param lcov the file that gets the coverage, or null
-     * @param noFunctionalChange whether a behaviour change is a failure
+     * @param noFunctionalChange whether any difference in behaviour from the unpatched kernel is a failure, even a
+     *     difference that the specification allows
      */
     public record Request(
             Path tree,
@@ -65,15 +66,17 @@ public record LinuxTarget(
             return new CoverageGate(failUnder);
         }
 
-        /** The paths of {@code --set} and the words of {@code --append}. */
+        /**
+         * The names of what the user has set: the file paths of {@code --set}, and the parameters of {@code --append}.
+         */
         List<String> setNames() {
             return Stream.concat(settings.stream().map(Setting::path), Stream.of(append.split("\\s+")))
                     .toList();
         }
 
         /**
-         * Returns this request, changed to build kernels with lockdep. A behaviour change is not a failure there, since
-         * the search without lockdep has reported it already.
+         * Returns a copy that builds kernels with lockdep. The copy turns {@code noFunctionalChange} off, since the run
+         * without lockdep has already reported any difference in behaviour.
          */
         private Request withLockdep() {
             return new Request(
@@ -151,6 +154,7 @@ public record LinuxTarget(
         return file;
     }
 
+    /** Builds the kernels, runs a command that needs none of the user's own tests, and shuts the VMs down. */
     private RunResult run(RunContext context, Function<LinuxRun, RunResult> command) {
         try (OpenSeries series = new OpenSeries(this)) {
             return series.run(UserTests.NONE, context, (run, noTests) -> command.apply(run));

@@ -9,9 +9,9 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A line that a series adds or deletes, and that takes, drops or annotates a lock. If there is one,
- * {@link LockdepStage} tests the series with lockdep. Such lines are recognized by the names of the functions that they
- * call, so code that is only moved under a lock is not found.
+ * A call of a locking function on a line that a patch series adds or deletes. If a series has such a call,
+ * {@link LockdepStage} tests the series with lockdep. Only the names of the called functions are examined. So a patch
+ * that moves code under a lock, without touching the locking calls, is not noticed.
  *
  * @param function the locking function or macro
  */
@@ -22,8 +22,9 @@ record LockChange(String path, String function) {
 
     /**
      * The names of functions that matter to lockdep, such as {@code spin_lock_irq}, {@code down_read},
-     * {@code local_bh_disable} or {@code guard}. A keyword must be a whole word between underscores, so that
-     * {@code mlock_folio} and {@code block_size} do not match.
+     * {@code local_bh_disable} or {@code guard}. The pattern's first two lines list keywords that may be part of a
+     * name. Underscores must separate a keyword from the rest of the name, so that {@code mlock_folio} and
+     * {@code block_size} do not match. The last line lists whole names.
      */
     private static final Pattern LOCKING = Pattern.compile(
             "(\\w*_)?((un|try|re|seq|sequn)?lock|lockdep|downgrade|(down|up|vma_start|vma_end)_(read|write)"
@@ -33,7 +34,7 @@ record LockChange(String path, String function) {
     /** A line that ends in a comma or an opening parenthesis, such as {@code spin_lock_nested(ptl,}. */
     private static final String ENDS_WITHIN_ARGUMENTS = ".*[,(]\\s*";
 
-    /** The first such line in C code, or null. */
+    /** Returns the first locking call on a changed line of the kernel's C code, or null if there is none. */
     static @Nullable LockChange firstIn(List<Series.FileChange> changes) {
         for (Series.FileChange file : changes) {
             if (file.path().startsWith("tools/") || !file.path().matches(".*\\.[ch]")) {
@@ -56,6 +57,7 @@ record LockChange(String path, String function) {
         List<String> after = codeLines(file.after());
         List<String> lines = new ArrayList<>();
         for (Series.Hunk hunk : file.hunks()) {
+            // A hunk numbers its lines from 1.
             lines.addAll(linesFromStartOfCall(after, hunk.newFirst() - 1, hunk.newCount()));
             lines.addAll(linesFromStartOfCall(before, hunk.oldFirst() - 1, hunk.oldCount()));
         }

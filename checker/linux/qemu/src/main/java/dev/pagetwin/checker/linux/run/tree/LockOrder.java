@@ -17,16 +17,19 @@ import java.util.List;
 /**
  * Runs many test programs in one boot, so that lockdep can find lock inversions between them.
  *
- * <p>Lockdep reports an inversion only after it has seen both orders. The search restores a snapshot of the guest
- * before each program, which makes lockdep forget. So this class runs a sequence of programs with no restore in
- * between. First come the feature probes: small programs that each try out one kernel feature, and together take many
- * kinds of locks. Then come the programs that reach the patch.
+ * <p>Lockdep reports an inversion only after it has seen both orders. pagetwin's ordinary search restores a snapshot of
+ * the guest before each program, which makes lockdep forget. So this class runs a sequence of programs with no restore
+ * in between. First come the feature probes: small programs that each try out one kernel feature, and together take
+ * many kinds of locks. Then come the programs that run code which the patch changes.
  */
 final class LockOrder {
-    /** How many of the calls that reach the patch are run at most. */
+    /** At most this many of the system calls that run changed code get a program in the sequence. */
     private static final int MAX_SAMPLES = 100;
 
-    /** The setup call without options. Only programs that need no special boot settings can share the boot. */
+    /**
+     * The default boot settings. Each program states the settings that it needs in a setup call. All programs of the
+     * sequence share one boot, so those that need other settings are left out.
+     */
     private static final Call DEFAULT_SETUP = Call.of(CallType.SETUP);
 
     private final KernelRun run;
@@ -38,9 +41,10 @@ final class LockOrder {
     }
 
     /**
-     * Runs the sequence, and reports the kernel's warnings and crashes up to the first that is not a known bug.
+     * Runs the sequence, and reports the kernel's warnings and crashes. Stops at the first that is not a known bug.
      *
-     * @param callsReachingPatch each call is given as the state after it
+     * @param callsReachingPatch the system calls that run changed code. Each is given as a {@link State}, which lists
+     *     the calls that lead up to it and ends with the call itself
      */
     void check(List<State> callsReachingPatch) {
         List<Program> programs = programs(callsReachingPatch);
@@ -51,12 +55,13 @@ final class LockOrder {
             run.context().progress().at("checking lock order", i, programs.size());
             Program program = programs.get(i);
             Outcome outcome = runner.runNext(program, /* profile= */ false);
+            // Any report of the kernel counts as a crash here, including a lockdep warning.
             if (!outcome.hasCrashed()) {
                 sinceBoot.add(program);
                 continue;
             }
             List<Program> earlier = earlierProgramsNeededBy(program, sinceBoot);
-            // Run it again for its report: with fewer programs before it, lockdep may name other locks.
+            // Run the program again after only those programs, since lockdep's report may then name other locks.
             Bug bug = bugs.add(
                     earlier,
                     program,
@@ -64,7 +69,8 @@ final class LockOrder {
             if (bug != null && !bug.isKnown()) {
                 break;
             }
-            // Lockdep turns itself off after a report. So start over, and run the sequence without this program.
+            // Lockdep turns itself off after a report. So restore the guest, and repeat the programs that have passed.
+            // run() needs a last program, which is empty here.
             runner.run(sinceBoot, new Program(DEFAULT_SETUP, List.of()), /* profile= */ false);
         }
         bugs.all().forEach(bug -> run.reportBug(bug, "lockdep"));
@@ -87,9 +93,9 @@ final class LockOrder {
     }
 
     /**
-     * Returns the earlier programs that a failure needs. Usually a single earlier program has taken the locks in the
-     * opposite order, so each earlier program is tried alone. If no single program suffices, the whole list is
-     * returned, since shrinking it would cost far more.
+     * Returns the earlier programs that must run for {@code failing} to fail. Usually a single earlier program has
+     * taken the locks in the opposite order, so each earlier program is tried alone. If no single program suffices, the
+     * whole list is returned, since finding a smaller subset would take far more runs.
      */
     private List<Program> earlierProgramsNeededBy(Program failing, List<Program> earlier) {
         for (Program program : earlier) {

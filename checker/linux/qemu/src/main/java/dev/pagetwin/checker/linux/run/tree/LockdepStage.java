@@ -23,12 +23,18 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The stage of a check that tests a series with lockdep, if the series changes locking (see {@link LockChange}).
+ * The stage of {@code linux check} that tests a patch series with lockdep, if the series changes locking (see
+ * {@link LockChange}).
  *
- * <p>Lockdep makes a kernel several times slower, so the first search runs without it. If that has found no failure,
- * this stage builds the patched kernel and its base (the kernel without the series) again with lockdep. On these two
- * kernels it runs the user's tests, {@link LockOrder}, and a short search that starts from the calls which are known to
- * reach the patch.
+ * <p>Lockdep makes a kernel several times slower, so the first search for failures runs without it. If that search has
+ * found nothing, this stage builds the patched kernel and its base (the kernel without the series) again with lockdep.
+ * On these two kernels it runs:
+ *
+ * <ol>
+ *   <li>the user's tests;
+ *   <li>{@link LockOrder}, which runs many programs in one boot to find lock inversions between them;
+ *   <li>a short search, which starts from the system calls that reached the patch in the first search.
+ * </ol>
  */
 final class LockdepStage {
     /** The share of the remaining progress bar that the two builds take. */
@@ -56,7 +62,10 @@ final class LockdepStage {
         return lockChange != null && session.request().addLockdep();
     }
 
-    /** Says that lock order was not checked, if the series changes locking and has not failed. */
+    /**
+     * Tells the user that lock order was not checked. Does nothing unless the series changes locking and can still
+     * pass.
+     */
     void reportSkipped(SeriesResults results, String reason) {
         if (lockChange != null && session.canStillPass(results)) {
             session.summary().note(Topic.SKIPPED, "lockdep, although the series changes " + lockChange + ": " + reason);
@@ -65,12 +74,13 @@ final class LockdepStage {
     }
 
     /**
-     * Builds both kernels with lockdep, and adds the failures of the user's tests and of a short search.
+     * Builds and tests both kernels with lockdep. Returns {@code earlier} plus the failed and inconclusive results.
      *
      * @param coverageWithoutLockdep the changed lines that have run without lockdep
      */
     SeriesResults run(SeriesResults earlier, CoverageReport coverageWithoutLockdep, UserTests tests, Budgets budgets) {
         if (!isPlanned() || !session.canStillPass(earlier)) {
+            // This reports something only if the stage was needed, and the user has turned it off.
             reportSkipped(earlier, "--no-lockdep was given");
             return earlier;
         }
@@ -132,21 +142,22 @@ final class LockdepStage {
                 earlier,
                 (lockdepPair, run) -> tests.runThenSearch(
                         run, lockdepPair.forUserTests(run), () -> search(lockdepPair, run, earlier)));
-        session.summary().addFurtherSearch(lockdepSession.summary(), STAGE_LABEL, List.of());
+        session.summary().addFurtherSearch(lockdepSession.summary(), STAGE_LABEL, /* furtherChanges= */ List.of());
         return lockdepResults.withTests(lockdepResults.problems().stream()
                 .map(test -> test.withDetail("with --lockdep\n" + test.detail()))
                 .toList());
     }
 
     /**
-     * Checks the lock order, and searches unless that has failed. If the base warns or crashes in some programs too,
-     * the report says that their lock order was not checked.
+     * Checks the lock order, and then searches if that has found no new failure. If the base warns or crashes in some
+     * programs too, the report says that the lock order of those programs was not checked.
      */
     private void search(KernelPair pair, KernelRun run, SeriesResults earlier) {
         new LockOrder(run).check(earlier.callsReachingPatch());
         if (run.regressions().isEmpty()) {
-            pair.search(run, /* index= */ null, SeriesResults.NONE, earlier.callsReachingPatch());
+            pair.search(run, /* index= */ null, /* earlier= */ SeriesResults.NONE, earlier.callsReachingPatch());
         }
+        // A known bug is one that the base has too.
         List<String> reportsOfBase = run.reportedBugs().stream()
                 .filter(bug -> bug.isKnown() && bug.finding().failure().includesCrash())
                 .map(bug -> bug.finding().failure().title())
@@ -154,7 +165,7 @@ final class LockdepStage {
                 .toList();
         if (!reportsOfBase.isEmpty()) {
             session.summary().note(Topic.LOCKDEP, "the base reports " + String.join("; ", reportsOfBase));
-            // Lockdep turns itself off at its first report, and a program ends at any report.
+            // Lockdep turns itself off at its first warning, and pagetwin ends a program at any kernel warning.
             session.summary().addCaveat("lock order was not checked in programs on which the base warns or crashes");
         }
     }

@@ -14,9 +14,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The first stage of a check on a series: runs the {@link ModelCheck} on each C file that the series affects and that
- * can run on the model. Only a new failure changes the verdict. A file that could not run, or ran only partly, is
- * mentioned in the verdict's line.
+ * The first stage of {@code linux check} on a patch series. Some kernel C files, such as {@code contpte.c}, can run
+ * inside pagetwin's Java model of memory management, without a kernel build. This stage has {@link ModelCheck} test
+ * each such file that the series affects.
+ *
+ * <p>Only a new failure, one that does not occur without the series, changes the verdict. If a file could not run, or
+ * ran only partly, a caveat next to the verdict says so.
  */
 record ModelStage(ModelCheck model, KernelSummary summary) {
     /** Returns the new failures. */
@@ -51,6 +54,7 @@ record ModelStage(ModelCheck model, KernelSummary summary) {
         }
     }
 
+    /** Adds notes to the summary: what was tested in a file, and its known failures and inconclusive results. */
     private void describe(String file, RunResult result) {
         result.summary().forEach(line -> summary.note(Topic.MODEL, line));
         for (TestResult test : result.tests()) {

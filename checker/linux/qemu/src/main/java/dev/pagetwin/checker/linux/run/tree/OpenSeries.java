@@ -27,17 +27,14 @@ import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds the kernels of a {@link LinuxTarget}, and hands them to a {@link LinuxRun}. It reads and applies the patch
- * series, compiles the user's test programs, and builds the kernel with and without the series.
+ * Prepares a kernel source tree for testing. It reads and applies the patch series, compiles the user's test programs,
+ * and builds the kernel with and without the series. Then it hands the kernels to a {@link LinuxRun}, which tests them.
  *
  * <p>The kernels and their QEMU guests are kept until {@link #close}, so that {@code run --watch} can run tests again
  * quickly. Once the series has been built, later changes of the tree are ignored.
  */
 final class OpenSeries implements OpenKernel {
-    /**
-     * A report takes a message for the case of a PASS. This stands in for it where the report is known to have
-     * failures.
-     */
+    /** The text to print on a PASS, for reports that already have failures and so never print it. */
     private static final String NO_PASS_MESSAGE = "";
 
     private final LinuxTarget target;
@@ -46,8 +43,8 @@ final class OpenSeries implements OpenKernel {
     private KernelSummary buildNotes = new KernelSummary();
 
     /**
-     * The built kernels, or null until a build has succeeded. Their builder stays open, so that they are not evicted
-     * from the cache.
+     * The built kernels, or null until a build has succeeded. Their {@link KernelBuilder} stays open until
+     * {@link #close}, which protects them from being deleted from the build cache.
      */
     private @Nullable BuiltSeries kernels;
 
@@ -90,8 +87,9 @@ final class OpenSeries implements OpenKernel {
     }
 
     /**
-     * Runs {@code linux check}. Changed C files are first tested on the Java model of memory management, before
-     * anything is fetched or built. The selftests that the series changes are added to the user's tests.
+     * Runs {@code linux check}. Some changed C files can run inside pagetwin's Java model of memory management. These
+     * are tested first, before anything is fetched or built. The kernel selftests that the series changes are added to
+     * the user's tests.
      */
     RunResult check(UserTests userTests, RunContext givenContext) {
         RunContext context = OverallProgress.addedTo(givenContext);
@@ -118,6 +116,7 @@ final class OpenSeries implements OpenKernel {
             List<TestResult> modelFailures,
             RunContext context,
             KernelSummary summary) {
+        // A failure is not fatal if the user's --baseline file accepts it.
         List<TestResult> fatalModelFailures =
                 modelFailures.stream().filter(context::failsRun).toList();
         if (!fatalModelFailures.isEmpty() && target.request().failFast()) {
@@ -172,7 +171,7 @@ final class OpenSeries implements OpenKernel {
         series.notes().forEach(note -> summary.note(Topic.SERIES, note));
     }
 
-    /** The compiler of user programs and selftests for one version of the tree. */
+    /** The compiler of user programs and selftests, for the tree either with or without the series. */
     private ProgramBuilder programBuilder(Overlay version, RunContext context) {
         return new ProgramBuilder(target.setup(), target.request().tree(), version, context.progress());
     }

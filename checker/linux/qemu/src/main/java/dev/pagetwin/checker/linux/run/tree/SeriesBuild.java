@@ -21,14 +21,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Builds the two kernels of a patch series for {@link OpenSeries}: the base (without the patches) and the patched
- * kernel. It also adds notes on the build to the summary. These include new compiler warnings, and patches in the
- * middle of the series after which the tree does not compile. Neither changes the verdict.
+ * kernel. It also adds notes on the build to the summary, for example on new compiler warnings, or on a patch in the
+ * middle of the series after which the tree does not compile. These notes do not change the verdict.
  */
 record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, KernelSummary summary) {
     /** The share of the remaining progress bar that the first kernel build takes. */
     private static final double FIRST_BUILD_PROGRESS = 0.3;
 
-    /** The share of the remaining progress bar that the patched kernel takes after its base. */
+    /** The share of the remaining progress bar that the patched kernel's build takes once the base is built. */
     private static final double SECOND_BUILD_PROGRESS = 0.2;
 
     /**
@@ -62,21 +62,21 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
     }
 
     /**
-     * Builds the patched kernel although the base does not build, since the series may repair it. The files that broke
-     * the base are compiled first, so a second failure takes only seconds.
+     * Builds the patched kernel although the base does not build, since the series may repair the error. The builder
+     * first compiles the files that failed in the base, so if they still fail, that takes only seconds.
      */
     private Build buildDespiteBrokenBase(BadInput baseError) {
         try {
             return builder.build(series, series.patched());
         } catch (CompileError e) {
-            // If the compiler has rejected both kernels, the series is not to blame, and the run is inconclusive. The
-            // error with the series is shown only if it differs from the base's error.
-            if (!(baseError instanceof CompileError base)) {
+            if (!(baseError instanceof CompileError baseCompileError)) {
                 throw e;
             }
+            // The compiler has rejected both kernels, so the series is not to blame, and the run is inconclusive. The
+            // error with the series is shown only if it differs from the base's error.
             throw new Unsupported("INCONCLUSIVE: the tree does not build without the series either\n"
-                    + base.getMessage()
-                    + (e.output().equals(base.output()) ? "" : "\nwith the series, " + e.getMessage()));
+                    + baseCompileError.getMessage()
+                    + (e.output().equals(baseCompileError.output()) ? "" : "\nwith the series, " + e.getMessage()));
         }
     }
 
@@ -116,8 +116,8 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
             summary.addCaveat(number + " does not compile");
         }
         summary.note(topic, name + (isBroken ? ": does not compile" : ": not compiled"));
-        // The terminal gets only the compiler's first error, or all output if no line has an error. The complete report
-        // gets every line.
+        // The terminal gets only the compiler's first error, or all output if no line has an error. The other lines
+        // become detail notes, which only the complete report shows.
         List<String> firstError = patch.output().stream()
                 .filter(line -> line.contains("error: "))
                 .limit(1)

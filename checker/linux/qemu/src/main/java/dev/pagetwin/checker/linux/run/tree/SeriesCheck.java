@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The stages of {@code linux check} on a patch series whose kernels are built. The base is the kernel without the
- * series. {@link #run} passes {@link SeriesResults} through these stages:
+ * Runs {@code linux check} on a patch series, once the patched kernel and the base (the kernel without the series) are
+ * built. {@link #run} collects {@link SeriesResults} from these stages:
  *
  * <ol>
  *   <li>{@link KernelPair} boots both kernels, runs the user's tests, and searches for failures.
@@ -27,14 +27,17 @@ import java.util.Set;
  * </ol>
  *
  * @param coverage maps the changed lines to instructions of the patched kernel
- * @param modelFailures the failures that the {@link ModelStage} has found before the build
+ * @param modelFailures the failures that {@link ModelStage} has found before the build, by running changed C files in
+ *     the Java model
  */
 record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> modelFailures) {
     /** Whether a search could change the verdict. */
     boolean isWorthSearching() {
+        // Only the kinds of the changed lines matter here, so measure as if nothing had run.
         BitSet nothingExecuted = new BitSet();
         CoverageReport lines = coverage.measureLinesOnly(nothingExecuted);
-        // A line that the compiler has optimised away was still compiled, and may have changed the behaviour.
+        // The kernel's config may leave out all of the changed code. A line that the compiler has optimised away does
+        // count as built, since it may have changed the code around it.
         boolean isNoChangedCodeBuilt = lines.hasNoRunnableLine()
                 && !lines.hasLineOptimisedAway()
                 && coverage.changedInstructions().isEmpty();
@@ -43,7 +46,8 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
             return false;
         }
         if (isNoChangedCodeBuilt) {
-            // The verdict is then INCONCLUSIVE whatever a search finds, unless --fail-under requires no coverage.
+            // No changed line can run. If --fail-under demands some coverage, the verdict is INCONCLUSIVE whatever a
+            // search finds. So search only if the coverage passes as it is.
             return VerdictTable.passes(new LineCoverage(session.request().coverageGate(), lines));
         }
         return true;
@@ -95,7 +99,7 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
         return new Budgets(session.context().budget(), planned);
     }
 
-    /** Runs the user's tests and the main search. If the kernel has lockdep, the lock order is checked too. */
+    /** Runs the user's tests and the first search. If the kernel has lockdep, the lock order is checked too. */
     private void runFirstSearch(KernelPair pair, KernelRun run, UserTests tests, Budgets budgets) {
         if (session.request().failFast() && hasFailingFeatureDifference(pair, run)) {
             session.summary().note(Topic.SKIPPED, "the search, because of --fail-fast");
@@ -114,7 +118,9 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
         }
     }
 
-    /** Whether the kernels differ in a feature in a way that fails the run, as when the patch breaks zswap. */
+    /**
+     * Whether the two kernels differ in the features that they support, and that fails the run: say, zswap is broken.
+     */
     private boolean hasFailingFeatureDifference(KernelPair pair, KernelRun run) {
         return new FeatureComparison(pair).differences(run.features()).stream().anyMatch(session.context()::failsRun);
     }

@@ -9,15 +9,15 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The test results and the coverage that have accumulated for a series. Each stage of {@link LinuxRun} takes this
- * value, and returns a copy with its own results added. "The base" is the kernel without the series.
+ * The test results and the coverage that have been collected so far for a patch series. Each stage of testing takes
+ * this value, and returns a copy with its own results added. "The base" is the kernel without the series.
  *
  * @param ranOnPatched the instructions that the patched kernel has run; never modified
  * @param ranOnBase the instructions that the base has run; never modified
- * @param samplePrograms a few programs that represent the searches: the failing ones, and some for each path through
- *     the patch
- * @param callsReachingPatch the calls that ran changed code, each as the state that it leads to; another search can
- *     start from them
+ * @param samplePrograms a sample of the test programs: those that failed, and a few for each path through the changed
+ *     code. They later run on the base, to cover the lines that the series deletes
+ * @param callsReachingPatch the system calls that ran changed code, from which another search can start. Each is given
+ *     as a {@link State}, which lists the calls that lead up to it and ends with the call itself
  * @param baseFailures the failures that the base has shown
  */
 record SeriesResults(
@@ -58,7 +58,7 @@ record SeriesResults(
                 tests, ranOnPatched, union(ranOnBase, more), samplePrograms, callsReachingPatch, baseFailures);
     }
 
-    /** The tests that can change a verdict: new failures, and inconclusive ones. */
+    /** The results that can change the verdict: new failures and inconclusive results. */
     List<TestResult> problems() {
         return tests.stream()
                 .filter(test -> test.isNewFailure() || test.isInconclusive())

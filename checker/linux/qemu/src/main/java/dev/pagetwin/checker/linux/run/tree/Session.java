@@ -19,9 +19,9 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One round of booting and testing the kernels of a series, with its budget, settings and summary. A check has one
- * session for its first search. Each further search, for deleted lines or with lockdep, gets a session of its own from
- * {@link #forFurtherSearch}.
+ * One round of booting and testing the kernels of a patch series, with its budget, settings and summary.
+ * {@code linux check} has one session for its first search for failures. It may search again, to cover the lines that
+ * the series deletes, or with lockdep. Each such search gets a session of its own from {@link #forFurtherSearch}.
  *
  * @param summary receives the results and the notes
  * @param attribution collects the failures to bisect, for all sessions of a command
@@ -32,12 +32,15 @@ record Session(
         SearchSettings settings,
         KernelSummary summary,
         Attribution attribution) {
-    /** The session that the user has asked for. */
+    /** Creates the first session of a command, with the user's own budget and settings. */
     static Session first(BuiltSeries kernels, RunContext context, KernelSummary summary) {
         return new Session(kernels, context, kernels.target().search(), summary, new Attribution(context));
     }
 
-    /** The session of a further search, with its own summary and progress. {@code --resume} does not save it. */
+    /**
+     * Creates the session of a further search, with its own summary, and its own progress bar labelled {@code name}.
+     * Its results are not saved for {@code --resume}.
+     */
     Session forFurtherSearch(String name, Budget budget) {
         RunContext own = context.withBudget(budget).withProgress(OverallProgress.restartedFor(context, name));
         return new Session(kernels, own, settings.withoutResume(), summary.forFurtherSearch(), attribution);
@@ -59,7 +62,7 @@ record Session(
         return kernels.series();
     }
 
-    /** The guest for one version of the series. */
+    /** The QEMU guest for a kernel that was built with none, some or all of the patches. */
     VmConfig vm(Build build) {
         return BuiltKernelVm.of(build, kernels.target());
     }
@@ -69,7 +72,11 @@ record Session(
         return !context.stop().shouldStop() && results.tests().stream().noneMatch(context::failsRun);
     }
 
-    /** Boots and probes a kernel, and runs a command on it. Returns null if it does not boot. */
+    /**
+     * Boots a kernel, detects its features, and runs a command on it. Returns null if it does not boot.
+     *
+     * @param base the kernel without the series, to compare failures with; or null
+     */
     @Nullable
     KernelRun run(VmConfig vm, Runner runner, @Nullable BaseKernel base, Consumer<KernelRun> command) {
         LinuxTarget.Request request = request();
@@ -86,9 +93,13 @@ record Session(
     }
 
     /**
-     * The files that list the known bugs of released kernels. Without patches, those of this kernel's release excuse a
-     * failure. With patches, the lists only make triage try harder to reproduce a failure on the base, so those of all
-     * releases are used.
+     * Returns the files that list the known bugs of released kernels.
+     *
+     * <p>Without patches, a listed bug does not fail the run. So only the lists for this kernel's stable series, such
+     * as 6.12, are used.
+     *
+     * <p>With patches, a failure is excused only if the kernel without the series has it too. A listed bug merely makes
+     * pagetwin try harder to reproduce it on that kernel. So the lists of all releases can safely be used.
      */
     private List<Path> knownBugs() {
         return series().patches().isEmpty()

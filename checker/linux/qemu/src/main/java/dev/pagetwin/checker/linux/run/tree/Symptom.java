@@ -15,8 +15,8 @@ import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
 import java.util.List;
 
 /**
- * The test of a bisection: tells whether a kernel from the middle of a series shows a given failure or behaviour
- * change. As in {@code git bisect}, a kernel that shows it is bad.
+ * The test that bisection runs on a kernel from the middle of a patch series. It tells whether that kernel shows a
+ * given failure or change of behaviour. As in {@code git bisect}, a kernel that shows it is bad.
  */
 @FunctionalInterface
 interface Symptom {
@@ -28,20 +28,26 @@ interface Symptom {
      */
     Mark testKernel(Runner kernel);
 
-    /** A kernel is bad if the program of a failure fails on it in the same way. */
+    /** A kernel is bad if the failing program of {@code finding} fails on it in the same way. */
     static Symptom ofFailure(Finding finding) {
         return kernel -> {
-            // The program may also meet an unrelated bug of the base.
+            // Replay the program, with other timings too if the failure does not show at once.
             RetimedReplay replay = RetimedReplay.of(kernel, finding);
-            return badIf(Regression.isShownBy(replay.outcomeAsRecorded(), finding.failure())
-                    || replay.failures().stream()
-                            .anyMatch(found -> found.failure().sameAs(finding.failure())));
+            // Some failures were found only by comparing with the unpatched kernel, so a replay on one kernel does not
+            // list them. Look for the recorded wrong result itself.
+            if (Regression.isShownBy(replay.outcomeAsRecorded(), finding.failure())) {
+                return Mark.BAD;
+            }
+            // Only the same failure counts, since the program may also meet an unrelated, older bug.
+            return badIf(
+                    replay.failures().stream().anyMatch(found -> found.failure().sameAs(finding.failure())));
         };
     }
 
     /**
-     * A kernel is bad if it gives the same changed value as the fully patched one. Any other value is good, since it
-     * may come from a patch that a later one reverts.
+     * For a program that observes one value without the series and another value with it. A kernel is bad if it gives
+     * the same value as the fully patched kernel. Even a third value counts as good, since it may come from a patch
+     * that a later patch reverts.
      */
     static Symptom ofChange(Change change) {
         return kernel -> {
@@ -53,17 +59,18 @@ interface Symptom {
     }
 
     /**
-     * A kernel is bad if it crashes before any test, or if the executor (the test program in the guest) has an error at
-     * boot that it does not have on the unpatched kernel. A missing file does not count.
+     * A kernel is bad if it crashes before any test. It is also bad if the executor (pagetwin's program in the guest)
+     * gets an error at boot that it does not get on the unpatched kernel. An error about a missing file does not count.
      */
     static Symptom ofBoot(List<ExecutorError> errorsOfBase) {
         return kernel -> {
             try {
                 List<ExecutorError> newErrors = ExecutorError.added(errorsOfBase, kernel.bootErrors());
-                if (!newErrors.stream().allMatch(ExecutorError::isMissingFile)) {
+                boolean onlyFilesAreMissing = newErrors.stream().allMatch(ExecutorError::isMissingFile);
+                if (!onlyFilesAreMissing) {
                     return Mark.BAD;
                 }
-                // The features are not needed here. But the probes may crash the kernel.
+                // Run the small programs that detect the kernel's features, only to see whether they crash it.
                 FeatureProbe.features(kernel);
                 return Mark.GOOD;
             } catch (Runner.Crash crash) {
@@ -72,7 +79,13 @@ interface Symptom {
         };
     }
 
-    /** A kernel is bad if it has lost or gained the same feature as the result {@code difference} reports. */
+    /**
+     * For a feature, such as zswap, that the series adds or breaks. A kernel is bad if it differs from the unpatched
+     * kernel in that feature.
+     *
+     * @param difference the test result that names the feature
+     * @param base the features of the unpatched kernel
+     */
     static Symptom ofFeature(TestResult difference, Capabilities base) {
         return kernel -> badIf(showsAtBoot(difference, base, FeatureProbe.features(kernel)));
     }
