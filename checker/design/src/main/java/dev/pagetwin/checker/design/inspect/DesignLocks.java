@@ -85,7 +85,7 @@ final class DesignLocks {
             addPath(paths, type.getSimpleName() + ".class", type);
             fields.addAll(ReflectedClasses.staticFields(type));
         }
-        fields.forEach(field -> FieldPaths.walk(design, field, (path, object) -> addPath(paths, path, object)));
+        fields.forEach(field -> FieldPaths.walk(design, field, (path, object) -> addPath(paths, path.text(), object)));
         return paths;
     }
 

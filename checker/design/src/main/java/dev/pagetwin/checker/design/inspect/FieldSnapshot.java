@@ -43,8 +43,9 @@ public final class FieldSnapshot {
     }
 
     /** Records one object. Returns whether the walk must go on into its parts. */
-    private boolean add(String path, Object object) {
-        if (FieldPaths.isSetMember(path)) {
+    private boolean add(FieldPaths.Path fieldPath, Object object) {
+        String path = fieldPath.text();
+        if (fieldPath.isSetMember()) {
             values.put(path, "present");
         } else if (ObjectText.isPrimitiveArray(object)) {
             int length = Array.getLength(object);

@@ -45,12 +45,12 @@ final class LeakedObjectNames {
     }
 
     /** Records the path of an object if it is leaked. Returns whether the walk must look inside the object. */
-    private boolean visit(String path, Object object) {
+    private boolean visit(FieldPaths.Path path, Object object) {
         if (leakedObjects.contains(object)) {
             // Print the object's fields too: an index in a list says little, but a field may name the slot. A set's
             // member is an exception, since its path already shows its fields.
-            boolean printsFields = !FieldPaths.isSetMember(path) && ObjectText.isDescribedByFields(object);
-            detailsByPath.putIfAbsent(path, printsFields ? " = " + ObjectText.of(object) : "");
+            boolean printsFields = !path.isSetMember() && ObjectText.isDescribedByFields(object);
+            detailsByPath.putIfAbsent(path.text(), printsFields ? " = " + ObjectText.of(object) : "");
             return false;
         }
         if (FieldPaths.isTable(object)) {
@@ -60,11 +60,11 @@ final class LeakedObjectNames {
     }
 
     /** Looks for leaked objects among the keys of a table, which the walk does not visit. */
-    private void recordLeakedKeys(String tablePath, Object table) {
+    private void recordLeakedKeys(FieldPaths.Path tablePath, Object table) {
         for (TableEntry entry : TableEntry.entriesOf(table)) {
             Object key = entry.key();
             if (key != null && leakedObjects.contains(key)) {
-                detailsByPath.put(tablePath + FieldPaths.pathSuffixOf(entry), "");
+                detailsByPath.put(tablePath.entry(entry).text(), "");
             }
         }
     }
