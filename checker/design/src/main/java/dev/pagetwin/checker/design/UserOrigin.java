@@ -75,11 +75,6 @@ final class UserOrigin implements DesignOrigin {
     }
 
     @Override
-    public boolean allowsSymmetryInProofs() {
-        return false;
-    }
-
-    @Override
     public String whySymmetryIsOff() {
         return "the design does not declare @Symmetric";
     }

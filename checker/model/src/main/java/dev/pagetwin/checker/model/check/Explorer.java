@@ -127,7 +127,7 @@ public record Explorer(Options options) {
         }
         // The proof is a breadth-first search for the same failure in fewer steps.
         ShortestRunProof proof = new ShortestRunProof(cex, design);
-        ExplorationSettings question = proof.searchForShorterRun(design.origin().allowsSymmetryInProofs());
+        ExplorationSettings question = proof.searchForShorterRun();
         requireSnapshots(design, question.preset());
         ExplorationResult answer = explore(question, context.stop(), context.progress(), new Throughput());
         boolean isConclusive =

@@ -45,11 +45,6 @@ public interface DesignOrigin {
         return name;
     }
 
-    /** Whether the search that proves a counterexample shortest may use symmetry reduction. */
-    default boolean allowsSymmetryInProofs() {
-        return true;
-    }
-
     /** The reason to give when {@code explore --symmetry} cannot use symmetry reduction on the design. */
     default String whySymmetryIsOff() {
         return "the design may keep more than the saved tags of each swap slot";

@@ -56,7 +56,9 @@ public final class ShortestRunProof {
     }
 
     /** The search for a shorter run with the same failure. Unnecessary for a one-step counterexample. */
-    public ExplorationSettings searchForShorterRun(boolean symmetry) {
+    public ExplorationSettings searchForShorterRun() {
+        // Symmetry reduction could merge states that differ in a design's other data, and so miss a shorter run.
+        boolean symmetry = design.savesTagsBySlot();
         int maxSteps = Math.max(1, cex.steps().size() - 1);
         // A race can stand for a step of its own, and would make the run shorter but no simpler.
         boolean races = cex.ops().stream().anyMatch(Raced.class::isInstance);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explain.ShortestRunProof;
 import dev.pagetwin.checker.model.explore.engine.Options;
@@ -23,6 +24,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Exhaustive search reproduces every seeded bug that is reachable in a tiny preset. */
@@ -71,6 +73,15 @@ class BugsExploredTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"fork-keeps-write, true", "zap-forgets-saved-tags, false"})
+    void aProofUsesSymmetryOnlyIfTheDesignSavesTagsBySlot(String id, boolean usesSymmetry) throws Exception {
+        SeededBug bug = Objects.requireNonNull(SeededBugs.named(id));
+        Counterexample cex = Counterexamples.parse(id, Files.readString(bug.file()));
+        ExplorationSettings search = new ShortestRunProof(cex, bug.design()).searchForShorterRun();
+        assertThat(search.symmetry()).isEqualTo(usesSymmetry);
+    }
+
     @Test
     void aCounterexampleIsProvenShortestOrShortened() throws IOException {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("fork-keeps-write"));
@@ -84,7 +95,7 @@ class BugsExploredTest {
         assertThat(shortest.minimal().text()).isEqualTo(bug.shortest() + " steps, shortest possible");
         assertThat(bug.isShownBy(shortest.divergence())).isTrue();
         ShortestRunProof proof = new ShortestRunProof(shortest, bug.design());
-        ExplorationResult answer = Exploration.run(proof.searchForShorterRun(true), Options.defaults());
+        ExplorationResult answer = Exploration.run(proof.searchForShorterRun(), Options.defaults());
         assertThat(answer.failingSteps()).isNull();
         assertThat(proof.shortestCounterexample(answer)).isEqualTo(shortest);
         Set<Op> alphabet = new HashSet<>();
