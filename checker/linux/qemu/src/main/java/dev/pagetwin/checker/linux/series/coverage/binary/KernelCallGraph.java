@@ -55,7 +55,11 @@ public final class KernelCallGraph {
 
     private KernelCallGraph() {}
 
-    /** Decodes a kernel. The result has no functions if its symbols cannot be read. */
+    /**
+     * Decodes a kernel. The result has no functions if no symbol marks the start of the Image.
+     *
+     * @throws dev.pagetwin.checker.common.host.SetupException if {@code nm} cannot list the symbols
+     */
     public static KernelCallGraph of(Build build, Toolchain tools) {
         KernelCallGraph references = new KernelCallGraph();
         NavigableMap<Long, ElfSymbol> symbols = new TreeMap<>();
@@ -64,7 +68,7 @@ public final class KernelCallGraph {
                         "nm",
                         "--defined-only",
                         build.vmlinux().toString())
-                .out();
+                .outputOrThrow("nm: ");
         for (ElfSymbol symbol : ElfSymbol.parse(listing)) {
             if (!symbol.hasKernelAddress()) {
                 continue;
