@@ -21,9 +21,10 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes one type of operation of the kernel model, so that the checker can print, parse and enumerate its steps.
- * Everything is read by reflection from its record. For example, {@code record AddToSwap(Pfn page, SlotId slot)} in
- * class {@code Reclaim} has the name {@code reclaim.add-to-swap} and the arguments {@code page} and {@code slot}.
+ * Describes one type of operation of the kernel model, so that the checker can print, parse and enumerate the
+ * operations of that type. Each type is a Java record, which this class reads by reflection. For example,
+ * {@code record AddToSwap(Pfn page, SlotId slot)} in class {@code Reclaim} has the name {@code reclaim.add-to-swap} and
+ * the arguments {@code page} and {@code slot}.
  */
 public final class OpKind {
     /** The place between a lower-case and an upper-case letter. */
@@ -94,11 +95,12 @@ public final class OpKind {
         return annotation().text();
     }
 
-    public Actor actor() { // who takes the step, such as the program or the kernel
+    /** Who performs the operation, such as the program or the kernel. */
+    public Actor actor() {
         return annotation().by();
     }
 
-    /** What a step may bring to an end, such as a system call or the reclaim of a folio. */
+    /** The activity that the operation may complete, such as a system call or the reclaim of a folio. */
     public Ends ends() {
         Ends cached = ends;
         if (cached == null) {
@@ -112,7 +114,10 @@ public final class OpKind {
         return args;
     }
 
-    /** Why the guard can reject a step, in enum order. A {@code Bulk} step, a sequence of others, has one reason. */
+    /**
+     * The reasons for which the operation's preconditions can fail, in enum order. A {@code Bulk} operation only runs a
+     * sequence of other operations, so it has no precondition but a valid range.
+     */
     public Set<Rejection> rejections() {
         return Bulk.class.isAssignableFrom(type) ? Set.of(Rejection.OUT_OF_RANGE) : RejectionTable.of(name);
     }
@@ -213,7 +218,8 @@ public final class OpKind {
          */
         public @Nullable Object of(Op op) {
             try {
-                return component.getAccessor().invoke(Raced.without(op)); // unwraps a step that has a race added
+                // A Raced wraps an operation together with a concurrent action of another CPU. Unwrap it first.
+                return component.getAccessor().invoke(Raced.without(op));
             } catch (ReflectiveOperationException e) {
                 throw new IllegalStateException(name(), e);
             }
@@ -222,8 +228,8 @@ public final class OpKind {
         /** The default value, which counterexample files omit, or null if there is none. */
         public @Nullable Object implied() {
             return switch (name()) {
-                case "into" -> 0; // Split: the new order
-                case "uneven" -> false; // Split: all pieces have the same size
+                case "into" -> 0; // by default, the operation Split splits a folio into order 0
+                case "uneven" -> false; // and all its pieces have the same size
                 default -> type() == SwapDeviceId.class ? SwapDeviceId.FIRST : null;
             };
         }

@@ -12,24 +12,32 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The registry of operation types. */
+/**
+ * The registry of the model's operation types. An operation ({@link Op}) is one atomic step of the kernel or of a
+ * program, with its arguments. An {@link OpKind} describes one type of operation.
+ */
 public final class Ops {
     /**
-     * The packages of the operations, called chapters, in reading order. Each uses only {@code shared} and earlier
-     * ones.
+     * The packages of the operations, in reading order. Each package depends only on the packages before it, and on the
+     * package {@code shared}.
      */
     public static final List<String> CHAPTERS =
             List.of("access", "vma", "swap", "fork", "migrate", "large", "shmem", "tagstorage");
 
     /**
-     * All operation types, in the order of the {@code permits} clause of {@link Op}. Searches try them in this order.
+     * The ordinary operation types, in the order of the {@code permits} clause of {@link Op}. Searches try them in this
+     * order. Two types are left out: {@link Bulk}, and {@link Raced}, which only wraps another operation to add a
+     * concurrent action of another CPU.
      */
     public static final List<OpKind> KINDS = Arrays.stream(Op.class.getPermittedSubclasses())
             .filter(type -> type != Raced.class && type != Bulk.class)
             .map(type -> new OpKind(type.asSubclass(Op.class)))
             .toList();
 
-    /** The {@link Bulk} calls. A file may have them beside the {@link #KINDS}. */
+    /**
+     * The {@link Bulk} types, each of which does a whole call on many pages at once. Counterexample files may use them
+     * as well as the {@link #KINDS}.
+     */
     public static final List<OpKind> BULK_KINDS = Arrays.stream(Bulk.class.getPermittedSubclasses())
             .map(type -> new OpKind(type.asSubclass(Op.class)))
             .toList();
@@ -41,7 +49,7 @@ public final class Ops {
 
     private Ops() {}
 
-    /** The kind of an operation. A race does not change it. */
+    /** The kind of an operation. For a {@link Raced}, this is the kind of the operation that it wraps. */
     public static OpKind kindOf(Op op) {
         return kindOf(Raced.without(op).getClass());
     }
@@ -64,11 +72,11 @@ public final class Ops {
         return BY_NAME.get(name);
     }
 
-    /** Every step the machine can take, with all its choices. */
+    /** Every ordinary operation, with every combination of arguments, whose preconditions hold in this state. */
     public static List<Op> enabled(Machine m) {
         return KINDS.stream()
                 .flatMap(kind -> kind.all(m.bounds()).stream())
-                .filter(op -> op.guard(m) == null)
+                .filter(op -> op.guard(m) == null) // null means that no precondition has failed
                 .toList();
     }
 }

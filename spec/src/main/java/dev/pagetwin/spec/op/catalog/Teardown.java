@@ -21,9 +21,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Chooses the steps by which an idle machine gives back all its memory: unpin, exit, unmap, punch out the shmem file,
- * and empty the swap cache and the swap slot cache. Whatever is still allocated afterwards has leaked. The last process
- * cannot exit, so it unmaps its VMAs.
+ * Chooses the steps that free all memory of a machine, in order to find leaks: whatever is still allocated afterwards
+ * has leaked. The machine must be idle, with no system call or other work in progress.
+ *
+ * <p>One after the other, the processes unpin their pages and exit. The model does not let the last process exit, so
+ * that process unmaps its VMAs instead. Then holes are punched in the model's one shmem file until it is empty.
+ * Finally, the swap cache and the swap slot cache are emptied.
  */
 public final class Teardown {
     private Teardown() {}
@@ -38,9 +41,10 @@ public final class Teardown {
                 || op instanceof FlushSlot;
     }
 
-    /** The next step of an idle machine, or null at the end. */
+    /** The next step for an idle machine, or null if no step is left. */
     public static @Nullable Op next(Machine m) {
         MmId id = m.mms().keys().get(0);
+        // first() returns the first key of a map whose value passes the test, or null.
         Va pinned = m.mm(id).pins().first(pin -> true);
         if (pinned != null) {
             return new Unpin(id, pinned);
@@ -50,15 +54,15 @@ public final class Teardown {
         }
         Va mapped = m.mm(id).vmas().first(vma -> true);
         if (mapped != null) {
-            return new Munmap(id, mapped, 1);
+            return new Munmap(id, mapped, /* len= */ 1);
         }
         Offset offset = m.file().entries().first(entry -> true);
         if (offset != null) {
             return new Punch(offset);
         }
-        Pfn cached = m.folios().first(Folio::cached);
-        if (cached != null) {
-            return new FreeSwap(cached);
+        Pfn inSwapCache = m.folios().first(Folio::cached);
+        if (inSwapCache != null) {
+            return new FreeSwap(inSwapCache);
         }
         SlotId slot = m.slots().first(candidate -> candidate.state() == SlotState.IN_SLOT_CACHE);
         return slot == null ? null : new FlushSlot(slot);

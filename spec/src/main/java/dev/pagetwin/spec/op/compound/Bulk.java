@@ -17,17 +17,17 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Steps that do a whole call on many pages at once. The implementation has optimised entry points for them, and these
- * records specify them. Each record stands for a sequence of ordinary operations with nothing in between, and so adds
- * no behaviour. They are not in the catalogue of operations ({@code Ops.KINDS}), so exhaustive searches do not try
- * them.
+ * Steps that do a whole call on many pages at once. They specify the implementation's optimised loops. Each record
+ * stands for an uninterrupted sequence of ordinary operations, and so adds no behaviour. Exhaustive searches try only
+ * the ordinary operations.
  *
- * <p>Unless a record says otherwise, the first operation that fails or is rejected ends the sequence, and gives its
- * result. The earlier ones keep their effect.
+ * <p>Unless a record says otherwise, the sequence ends at the first operation that fails or is rejected, and has that
+ * operation's result. The earlier operations keep their effect.
  *
- * <p>The comments name ordinary operations as trace files do: {@code zap} clears one PTE, and {@code stg} stores one
- * memory tag. A guard here checks only that the range exists, and returns null to allow the step. {@link BulkSteps} and
- * {@link BulkSwap} run the sequences, starting from the state {@code m}.
+ * <p>{@code guard} returns null if the step is allowed in the state {@code m}. Here it checks at most that the range
+ * exists. {@code step} runs the sequence, by {@link BulkSteps} or {@link BulkSwap}. A range is {@code len} pages from
+ * the address {@code va} on. In {@code @Operation}, {@code kernel} names the Linux function that is modelled, and
+ * {@code text} is what a trace prints.
  */
 public sealed interface Bulk extends Op {
     @Override
@@ -35,7 +35,7 @@ public sealed interface Bulk extends Op {
         return null;
     }
 
-    /** {@code fork}, and then each {@code fork.copy-pte}. */
+    /** Begins a fork, and then copies each PTE. */
     @Operation(kernel = "dup_mmap", by = PROGRAM, text = "{mm} forks {child} in one call")
     record Fork(MmId mm, MmId child) implements Bulk {
         @Override
@@ -44,7 +44,7 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** {@code exit}, and then each {@code zap}. */
+    /** Begins an exit, and then clears each PTE. */
     @Operation(kernel = "exit_mmap", by = PROGRAM, text = "{mm} exits in one call")
     record Exit(MmId mm) implements Bulk {
         @Override
@@ -53,7 +53,7 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** {@code munmap}, and then each {@code zap}. */
+    /** Begins a munmap, and then clears each PTE of the range. */
     @Operation(kernel = "do_vmi_munmap", by = PROGRAM, text = "{mm} unmaps {va} in one call")
     record Munmap(MmId mm, Va va, int len) implements Bulk {
         @Override
@@ -62,7 +62,7 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** {@code mprotect} with all its further steps. */
+    /** Begins an mprotect, and then changes each PTE of the range. {@code mte} stands for {@code PROT_MTE}. */
     @Operation(kernel = "do_mprotect_pkey", by = PROGRAM, text = "{mm}: mprotect on {va} in one call")
     record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implements Bulk {
         @Override
@@ -71,7 +71,12 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** {@code mremap} with all its further steps. */
+    /**
+     * Begins an mremap, and runs it to its end.
+     *
+     * @param size the new length in pages
+     * @param to the new address, or null to resize in place
+     */
     @Operation(kernel = "sys_mremap", by = PROGRAM, text = "{mm}: mremap on {va} in one call")
     record Mremap(
             MmId mm, Va va, int len, int size, @Nullable Va to) implements Bulk {
@@ -81,7 +86,7 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** A write {@code fault} and a {@code store} for each page, with consecutive frames. */
+    /** Faults in each page for writing and stores {@code data} in it, using consecutive frames from {@code page} on. */
     @Operation(kernel = "do_anonymous_page", by = PROGRAM, text = "{mm} fills the range from {va}")
     record Populate(MmId mm, Va va, int len, Pfn page, int data) implements Bulk {
         @Override
@@ -96,7 +101,12 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** {@code stg} on each granule of each page. */
+    /**
+     * Stores a memory tag in each granule (the bytes that share one tag) of each page. The tags imitate a heap.
+     *
+     * @param objects the number of heap objects in each page. All granules of an object get the same tag
+     * @param tag the highest tag to use
+     */
     @Operation(kernel = Operation.HARDWARE, by = PROGRAM, text = "{mm} tags the range from {va}")
     record SetTags(MmId mm, Va va, int len, int objects, int tag) implements Bulk {
         @Override
@@ -110,9 +120,8 @@ public sealed interface Bulk extends Op {
         }
 
         /**
-         * Returns the tags, one for each granule, that this step writes to one page. The page looks like a heap of
-         * {@code objects} objects, with tags up to {@code tag}. The page's number is then added to each tag, modulo
-         * {@code tag + 1}, so that neighbouring pages differ.
+         * Returns the tags, one for each granule, that this step writes to one page. All pages start from the same
+         * pattern. The page's position is added to each tag, modulo {@code tag + 1}, so that neighbouring pages differ.
          *
          * @param page the page's position in the range, from 0
          */
@@ -126,8 +135,8 @@ public sealed interface Bulk extends Op {
     }
 
     /**
-     * Reclaims each small folio of the range, to the free slots from {@code slot} on. A page that cannot go is put
-     * back.
+     * Swaps out each order-0 folio of the range, to the free slots from {@code slot} on. A page that cannot be swapped
+     * out stays in memory, and the sequence goes on.
      */
     @Operation(kernel = "shrink_folio_list", by = PROGRAM, text = "{mm} swaps out the range from {va}")
     record SwapOut(MmId mm, Va va, int len, SlotId slot) implements Bulk {
@@ -142,7 +151,7 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** Faults each swap entry of the range in, to the free frames from {@code page} on, and frees its slot. */
+    /** Swaps in each swapped page of the range and frees its slot. Uses the free frames from {@code page} on. */
     @Operation(kernel = "do_swap_page", by = PROGRAM, text = "{mm} swaps in the range from {va}")
     record SwapIn(MmId mm, Va va, int len, Pfn page) implements Bulk {
         @Override
@@ -157,8 +166,8 @@ public sealed interface Bulk extends Op {
     }
 
     /**
-     * {@code swapoff} with one pass over all swap entries, to the free frames from {@code page} on. The result is that
-     * of {@code swapoff.finish}.
+     * Runs swapoff, with one pass over all swap entries. The pages are read into the free frames from {@code page} on.
+     * The result is that of swapoff's last operation, {@code swapoff.finish}.
      */
     @Operation(kernel = "try_to_unuse", by = PROGRAM, text = "swapoff runs in one call")
     record Swapoff(SwapDeviceId device, Pfn page) implements Bulk {
@@ -169,8 +178,9 @@ public sealed interface Bulk extends Op {
     }
 
     /**
-     * Changes nothing. The implementation saves its state, returns to that of the previous such step, and restores the
-     * new one, as an exhaustive search does.
+     * Tests the saving and restoring of states, on which exhaustive searches rely. The implementation saves its current
+     * state, restores the state that the previous {@code Snapshot} step saved, and then restores the current state
+     * again. So in the end nothing has changed.
      */
     @Operation(kernel = Operation.HARDWARE, by = PROGRAM, text = "the state is saved and restored")
     record Snapshot() implements Bulk {

@@ -21,8 +21,9 @@ import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * Runs the sequence of ordinary operations that one {@link Bulk} call stands for. An instance serves one call, and
- * holds the state reached so far. The subclass {@link BulkSwap} has the calls that swap.
+ * Runs a {@link Bulk} call, such as a whole fork or munmap, as a sequence of the model's ordinary operations, most of
+ * which handle one page. An instance serves one call, and holds the state reached so far. The calls that swap are in
+ * the subclass {@link BulkSwap}.
  */
 class BulkSteps {
     private Outcome last;
@@ -66,16 +67,17 @@ class BulkSteps {
         return complete(call.mm(), new Mremap(call.mm(), call.va(), call.len(), call.size(), call.to()));
     }
 
-    /** Takes the step that begins a call, and then its further steps until it ends or one fails. */
+    /** Applies the operation that begins a system call, and continues the call until it ends or an operation fails. */
     private Outcome complete(MmId mm, Op first) {
         Op op = first;
+        // call() is the system call that the process has in progress, or null.
         while (take(op) && machine().alive(mm) && machine().mm(mm).call() != null) {
             op = nextStep(mm);
         }
         return last;
     }
 
-    /** The step that continues the call in progress. */
+    /** The operation that continues the system call in progress. {@code Alloc.OK} lets its allocations succeed. */
     private Op nextStep(MmId mm) {
         Call call = machine().mm(mm).call();
         if (call instanceof Call.Forking) {
@@ -87,7 +89,7 @@ class BulkSteps {
             return mustClearTagsFirst ? new Mprotect.ClearTags(mm) : change;
         }
         if (call instanceof Call.Moving move) {
-            // While next() is null, mremap is still unmapping its destination.
+            // next() is the next PTE to move. It is null while mremap is still unmapping the destination range.
             return move.next() == null ? new Mremap.Clear(mm) : new Mremap.MovePte(mm, Op.Alloc.OK);
         }
         // The remaining calls are munmap and exit, which clear their PTEs one by one.
@@ -106,8 +108,9 @@ class BulkSteps {
     }
 
     /**
-     * Takes one real {@code stg} for each page, which checks the permissions and dirties the PTE, and then sets all its
-     * tags directly. A step for each granule would copy the state up to 4,096 times, and could not fail.
+     * Sets all memory tags of each page in the range. Storing them one by one would copy the state up to 4,096 times
+     * for each page. So only one tag store instruction ({@code Stg}) runs for a page: it checks the permissions and
+     * dirties the PTE. After that no further store to the page could fail, so the tags are written directly.
      */
     Outcome setTags(Bulk.SetTags call) {
         MmId mm = call.mm();
@@ -119,9 +122,9 @@ class BulkSteps {
             Machine m = machine();
             Pfn page = m.mm(mm).presentAt(va).page();
             Tags tags = Tags.of(call.tagsOf(i, m.bounds().granules()));
-            // The ghost is the content that the process must read from now on.
-            last = Outcome.ok(
-                    m.withPage(page, m.page(page).withTags(tags)).withGhost(mm, va, ghost -> ghost.withTags(tags)));
+            Machine tagged = m.withPage(page, m.page(page).withTags(tags));
+            // Also update the model's record of what the process must read at this address, called the ghost.
+            last = Outcome.ok(tagged.withGhost(mm, va, expected -> expected.withTags(tags)));
         }
         return last;
     }

@@ -24,8 +24,10 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the operations of the {@link Bulk} calls that swap. {@code take(op)} applies one operation, and returns whether
- * it has succeeded.
+ * Runs a swap-out or swap-in of a range, or a whole swapoff (the {@link Bulk} calls that swap), as a sequence of the
+ * model's ordinary operations. The inherited {@code take(op)} applies one operation, and returns whether it has
+ * succeeded. {@code machine()} is the state reached so far, and {@code outcome()} adds the last operation's result.
+ * {@code Alloc.OK} lets an operation's allocations succeed.
  *
  * <p>Each call names a first slot or frame. From there, free slots or frames are taken in ascending order. The search
  * never goes back, so a lower slot or frame that is freed meanwhile is not used again.
@@ -50,11 +52,11 @@ final class BulkSwap extends BulkSteps {
         return Outcome.ok(machine());
     }
 
-    /** Isolates the page, and then drops it if it can be unmapped and written, or else puts it back. */
+    /** Isolates the page from the LRU. Frees it if it can be unmapped and written, and otherwise puts it back. */
     private void swapOutPage(MmId mm, Va va, Pfn page) {
-        Op isolate = machine().folio(page).cached()
-                ? new Reclaim.Isolate(page)
-                : new Reclaim.AddToSwap(page, nextFreeSlot());
+        boolean inSwapCache = machine().folio(page).cached();
+        // AddToSwap gives the page a slot, and isolates it too.
+        Op isolate = inSwapCache ? new Reclaim.Isolate(page) : new Reclaim.AddToSwap(page, nextFreeSlot());
         if (!take(isolate)) {
             return;
         }
@@ -67,19 +69,24 @@ final class BulkSwap extends BulkSteps {
 
     /** Unmaps the page and writes it if it is dirty. Returns whether reclaim may now drop the page. */
     private boolean unmapAndWrite(MmId mm, Va va, Pfn page) {
-        if (!take(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.OK))
-                || machine().mappings(page) > 0) {
+        boolean unmapped = take(new Reclaim.Unmap(mm, va, /* dup= */ Op.Alloc.OK, /* tagalloc= */ Op.Alloc.OK));
+        if (!unmapped || machine().mappings(page) > 0) {
             return false;
         }
         if (!machine().folio(page).dirty()) {
             return true;
         }
-        if (!take(new Reclaim.Writeback(page, Op.Alloc.OK)) || machine().free(page)) {
+        boolean written = take(new Reclaim.Writeback(page, Op.Alloc.OK));
+        if (!written || machine().free(page)) {
             return false;
         }
-        // On a synchronous device EndWriteback is rejected, and the page is still locked and ready to drop. On an
-        // asynchronous device the write has unlocked the page, so it must be isolated again.
-        return !take(new Reclaim.EndWriteback(page)) || take(new Reclaim.Isolate(page));
+        // Only a write to an asynchronous device has a separate end. Otherwise EndWriteback is rejected.
+        boolean wasAsynchronous = take(new Reclaim.EndWriteback(page));
+        if (!wasAsynchronous) {
+            return true; // the page is still locked and isolated
+        }
+        // An asynchronous write has unlocked the page, so it must be isolated again.
+        return take(new Reclaim.Isolate(page));
     }
 
     Outcome swapIn(Bulk.SwapIn call) {
@@ -88,9 +95,10 @@ final class BulkSwap extends BulkSteps {
         for (int i = 0; i < call.len(); i++) {
             Va va = call.va().plus(i);
             if (pte(mm, va) instanceof Pte.Swap entry) {
-                boolean cached = machine().cachedAt(entry.slot()) != null;
+                boolean inSwapCache = machine().cachedAt(entry.slot()) != null;
+                // A swap fault looks the slot up, reads the page unless it is in the swap cache, and maps it.
                 boolean mapped = take(new SwapIn.Lookup(mm, va))
-                        && (cached || take(new SwapIn.Read(mm, nextFreeFrame(), /* bypass= */ false)))
+                        && (inSwapCache || take(new SwapIn.Read(mm, nextFreeFrame(), /* bypass= */ false)))
                         && take(new SwapIn.Map(mm));
                 if (!mapped) {
                     return outcome();
@@ -107,6 +115,7 @@ final class BulkSwap extends BulkSteps {
         }
         Bounds bounds = machine().bounds();
         cursor = call.page().index();
+        // First swap in the processes' private pages.
         for (MmId mm : machine().mms().keys()) {
             for (Va va : bounds.vaIds()) {
                 if (pte(mm, va) instanceof Pte.Swap entry
@@ -117,6 +126,7 @@ final class BulkSwap extends BulkSteps {
                 }
             }
         }
+        // Then swap in the pages of the model's one shmem file.
         for (Offset offset : bounds.offsetIds()) {
             SlotId slot = machine().file().swapped(offset);
             if (slot != null && bounds.swapDeviceOf(slot).equals(call.device())) {
@@ -137,7 +147,7 @@ final class BulkSwap extends BulkSteps {
         }
     }
 
-    /** Frees the slot if only its swap cache page keeps it, and no swap entry refers to it. */
+    /** Frees the slot if it has a page in the swap cache, but no swap entry refers to it any more. */
     private void freeSlotIfUnused(SlotId slot) {
         Pfn cached = machine().cachedAt(slot);
         if (cached != null && machine().users(slot) == 0) {
@@ -158,6 +168,7 @@ final class BulkSwap extends BulkSteps {
                 machine().bounds().slotIds(), slot -> machine().slot(slot).state() == SlotState.FREE);
     }
 
+    /** Advances the cursor to a free slot or frame, and returns that. Returns null if none is left. */
     private <I extends Id> @Nullable I nextFree(List<I> ids, Predicate<I> isFree) {
         while (cursor < ids.size() && !isFree.test(ids.get(cursor))) {
             cursor++;

@@ -20,30 +20,34 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An access to a PTE by another CPU while a step runs, and the moment at which it happens. {@link Raced} has the rules.
- * For example, {@code store:A:v1:write2} is a store to page v1 of process A, just before the step writes that PTE for
- * the second time.
+ * Describes a race: another CPU accesses a PTE while the kernel is in the middle of a <em>step</em>, one operation of
+ * the model. The access is a load or store, for which hardware updates the PTE, or a lockless read of the PTE by
+ * GUP-fast. {@link Raced} attaches the race to a step.
+ *
+ * <p>{@code beforeWrite} and {@code number} give the moment of the race. For example, {@code store:A:v1:write2} is a
+ * store to page v1 of process A, just before the step writes that page's PTE for the second time. With n for
+ * {@code number}:
  *
  * <ul>
- *   <li>For a load or store, the step's reads or writes of this one PTE are counted. The access happens just before the
- *       read or write with the given {@code number}.
- *   <li>For a lockless reader with {@code beforeWrite}, the step's writes to the PTE's contpte block are counted, and
- *       the whole reader runs just before the write with the given {@code number}.
- *   <li>For a lockless reader without {@code beforeWrite}, the reader's own reads are counted, and the whole step runs
- *       just before the read with the given {@code number}.
+ *   <li>A load or store happens just before the step's nth write of this PTE if {@code beforeWrite} is set, and
+ *       otherwise just before the step's nth read of it.
+ *   <li>With {@code beforeWrite}, the whole lockless read happens just before the step's nth write to any PTE of the
+ *       contpte block.
+ *   <li>Without {@code beforeWrite}, the roles are reversed: the whole step happens just before the lockless reader's
+ *       nth read of a PTE.
  * </ul>
  *
- * <p>If the count is never reached, the step and the access run one after the other.
+ * <p>If there is no nth read or write, the step and the access run one after the other.
  *
- * @param va the PTE that hardware updates, or that the reader wants
- * @param beforeWrite whether writes are counted, or reads. An atomic exchange is a write
+ * @param va the address whose PTE the other CPU accesses
+ * @param beforeWrite true to count writes, false to count reads. An atomic exchange counts as a write
  * @param number the read or write before which the race happens, counted from 1
  */
 public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, int number) implements Race {
     /**
-     * Whether another thread can access the PTE in this state. The process must be running, and the PTE must not be
-     * locked. PMD mappings have no races in the model. A load or store races only if the CPU updates PTEs itself, while
-     * a lockless reader ({@code GUP}) can always race.
+     * Whether the access can happen in this state. The process must be running, and the PTE must not be locked. PMD
+     * mappings have no races in the model. A load or store can race only on a CPU that sets the access and dirty flags
+     * in hardware. A lockless reader ({@code GUP}) can race on any CPU.
      */
     @Override
     public boolean isPossible(Machine m) {
@@ -60,7 +64,7 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
         return new PteRace(access, mm, va, countsWrites, accessNumber);
     }
 
-    /** The value of {@code race=} in a file, such as {@code store:A:v1:write2}. */
+    /** The value of {@code race=} in a counterexample file, such as {@code store:A:v1:write2}. */
     @Override
     public String text() {
         return access.name().toLowerCase(Locale.ROOT) + ":" + mm + ":" + va + ":" + (beforeWrite ? "write" : "read")
@@ -68,8 +72,8 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
     }
 
     /**
-     * The addresses of the aligned block of {@code CONT_PTES} pages that contains {@code va}, cut off at the last
-     * address.
+     * The addresses of the aligned block of {@code CONT_PTES} pages that contains {@code va}. The block is shorter if
+     * the address space ends within it.
      */
     public static List<Va> blockAround(Bounds bounds, Va va) {
         int first = va.index() / bounds.contPtes() * bounds.contPtes();
@@ -77,11 +81,12 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
     }
 
     /**
-     * The outcomes that are allowed if hardware has updated the PTE: the access and then the step, or the step and then
-     * the access. An order is possible only if the PTE is present at the time of the access. If neither order is
-     * possible, the step runs alone.
+     * The outcomes that are allowed for a step that has raced with a load or store. The step must end as if the access
+     * had come wholly before it or wholly after it. Each of these two orders counts only if the PTE is present at the
+     * time of the access. If neither counts, the only outcome is that of the step alone.
      *
-     * @param contiguous whether the PTE had {@code PTE_CONT} at that moment
+     * @param before the state before the step
+     * @param contiguous whether the PTE had {@code PTE_CONT} when hardware updated it
      * @param step takes the step without the race, and returns its outcome
      */
     public List<Outcome> outcomes(Machine before, boolean contiguous, Function<Machine, Outcome> step) {
@@ -102,8 +107,9 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
     }
 
     /**
-     * The state after the access alone, which needs a present PTE. With {@code PTE_CONT}, it counts as an access to
-     * each page of the folio in the block.
+     * The state after the load or store alone. The PTE must be present. If it has {@code PTE_CONT}
+     * ({@code contiguous}), its flags stand for the whole contpte block. The access is then applied to each address of
+     * the block that maps the same folio.
      */
     public Machine accessed(Machine m, boolean contiguous) {
         Pfn folio = m.head(m.mm(mm).presentAt(va).page());
@@ -111,17 +117,23 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
         for (Va page : contiguous ? blockAround(m.bounds(), va) : List.of(va)) {
             Pte.Present pte = m.mm(mm).present(page);
             if (pte != null && m.head(pte.page()).equals(folio)) {
-                // The racing store writes the data that the page already has, so it only sets flags.
-                Op use = access == RacingAccess.STORE
+                // The store rewrites the page's current data, so it only sets flags. Age.Touch models the load.
+                Op loadOrStore = access == RacingAccess.STORE
                         ? new Store(mm, page, m.page(pte.page()).data())
                         : new Age.Touch(mm, page);
-                out = use.step(out).machine();
+                out = loadOrStore.step(out).machine();
             }
         }
         return out;
     }
 
-    /** Whether a PTE or folio is clean in an implementation's state, and dirty in an allowed one. */
+    /**
+     * Whether the implementation has lost a dirty bit: some folio or PTE is dirty in {@code allowed}, but not in
+     * {@code actual}.
+     *
+     * @param actual the implementation's state after the race
+     * @param allowed a state that the specification allows after the race
+     */
     public boolean lacksDirtyBit(Machine actual, Machine allowed) {
         for (Pfn head : allowed.folios().keys()) {
             if (allowed.folio(head).dirty()

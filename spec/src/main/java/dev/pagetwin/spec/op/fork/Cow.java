@@ -26,14 +26,17 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of a write fault on a read-only PTE of a writable VMA ({@code do_wp_page}): reuse the page, or copy it and
- * then map the copy. In each step, {@code guard} returns null if it can be taken in state {@code m}, and {@code step}
- * returns the result and the next state. A guard that does not return null returns the reason to reject the step, and
- * so do the helpers that return a {@code Rejection}.
+ * The steps of a write fault on a read-only PTE of a writable VMA ({@code do_wp_page}). The fault either reuses the
+ * page ({@link Reuse}), or copies it ({@link Copy}) and then maps the copy ({@link Map}, in traces {@code cow.map}).
+ * Between those two steps, the process has a {@code Copying} as its call in progress. That record holds the old page
+ * {@code from} and the copy {@code to}.
+ *
+ * <p>{@code guard} and the helpers that return a {@code Rejection} check preconditions in the state {@code m}. They
+ * return null if the step can be taken. {@code step} returns the result and the next state.
  *
  * <p>A page is <em>exclusive</em> if it has {@code PageAnonExclusive}, and a folio is {@code cached} if it is in the
- * swap cache. Between copy and map a {@code Copying} records the fault, with the old page {@code from} and its copy
- * {@code to}. The static helpers also serve <em>unshare</em> faults, which want a private page but do not write.
+ * swap cache. {@code Map} and the helpers also serve <em>unshare</em> faults, which want an exclusive page but do not
+ * write.
  */
 public final class Cow {
     private Cow() {}
@@ -69,7 +72,7 @@ public final class Cow {
      * for the copy.
      *
      * @param page the frame to copy to, or null if none can be allocated
-     * @param busy whether another task holds a transient reference
+     * @param busy whether another task briefly holds a reference on the old page (a transient reference)
      */
     @Operation(kernel = "wp_page_copy", text = "{mm}'s page at {va} is copied to {page}")
     public record Copy(MmId mm, Va va, @Nullable Pfn page, boolean busy) implements Op {
@@ -108,7 +111,7 @@ public final class Cow {
         @Override
         public Outcome step(Machine m) {
             Copying call = m.call(mm, Copying.class);
-            Machine out = m.withCall(mm, null);
+            Machine out = m.withCall(mm, null); // the fault ends here
             Pte.Present entry = m.mm(mm).present(call.va());
             if (entry == null || !entry.page().equals(call.from()) || entry.prot() != Prot.RO) {
                 // The PTE has changed during the copy. Drop the references on the copy and on the original.
@@ -143,8 +146,9 @@ public final class Cow {
     }
 
     /**
-     * Whether the reference count proves a single owner ({@code wp_can_reuse_anon_folio}): one mapping, plus at most a
-     * swap cache reference that can be dropped. Never true for KSM pages; for large folios see {@code LargeReuse}.
+     * Whether the reference count proves a single owner ({@code wp_can_reuse_anon_folio}). The page must have one
+     * mapping. Its only other reference may be that of the swap cache, if the page can be removed from there. Always
+     * false for a KSM page, and for a large folio, whose reuse is the separate operation {@code LargeReuse}.
      */
     static boolean hasSingleOwner(Machine m, Pfn page) {
         int cacheReferences = m.folio(page).cached() ? 1 : 0;
@@ -153,7 +157,7 @@ public final class Cow {
         return isOnlyMapping && (cacheReferences == 0 || Release.canFreeSwap(m, page));
     }
 
-    /** A page that is proven to have one owner is taken out of the swap cache, and is exclusive from now on. */
+    /** Takes a page with a single owner out of the swap cache, and marks it exclusive. */
     static Machine makeExclusive(Machine m, Pfn page) {
         return Release.deleteFromSwapCache(m, page).withExclusive(page, true);
     }
@@ -166,7 +170,10 @@ public final class Cow {
         return !busy && hasSingleOwner(m, from) ? EXCLUSIVE : Guards.canAllocate(m, to, vma.mte());
     }
 
-    /** Copies the data, and the tags if valid, to the new page {@code to}. Null stands for a failed allocation. */
+    /**
+     * Allocates the page {@code to}, and copies the old page's data to it, and its tags if it has any. A null
+     * {@code to} stands for a failed allocation.
+     */
     static Outcome copyPage(Machine m, MmId mm, Va va, @Nullable Pfn to, boolean unshare) {
         if (to == null) {
             return Outcome.failed(Errno.ENOMEM, m);

@@ -20,9 +20,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A device writes data to a pinned page; every process that maps the page must see it. Tags are unchanged. Drivers
  * dirty the page on unpin ({@code unpin_user_pages_dirty_lock}); the model does so at once, as nothing can clean a
  * pinned page. Locks: none.
+ *
+ * @param mm the process that has pinned the page
+ * @param va the address at which the page was pinned
+ * @param data the page's new data, which the model represents by one number
  */
 @Operation(kernel = HARDWARE, by = PROGRAM, text = "the device stores to the page pinned at {va} of {mm}")
 public record Dma(MmId mm, Va va, int data) implements Op {
+    // guard returns null if the write can happen in state m, or else the reason why not. step returns the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         if (!m.alive(mm)) {
@@ -40,18 +45,20 @@ public record Dma(MmId mm, Va va, int data) implements Op {
         Pfn page = m.mm(mm).pins().at(va).page();
         Machine out = m.withPage(page, m.page(page).withData(data))
                 .withFolio(page, m.folio(page).withDirty(true));
-        // Every mapping of the page must now read the new data, so update its expected content (the ghost).
+        // The model also records what processes must read, in a copy of the content called the ghost. Update that too.
         Offset offset = m.file().offsetOf(page);
         if (offset != null) {
-            return Outcome.ok(out.withFile(
-                    out.file().withGhost(offset, out.file().ghost().at(offset).withData(data))));
+            // The page belongs to the model's shmem file, which has one ghost for each offset.
+            var expected = out.file().ghost().at(offset).withData(data);
+            return Outcome.ok(out.withFile(out.file().withGhost(offset, expected)));
         }
+        // A private page has a ghost at each address that maps it.
         for (MmId id : m.mms().keys()) {
             for (Va address : m.mm(id).ptes().keys()) {
                 var entry = m.mm(id).present(address);
                 boolean mapsPage = entry != null && entry.page().equals(page);
                 if (mapsPage) {
-                    out = out.withGhost(id, address, stored -> stored.withData(data));
+                    out = out.withGhost(id, address, expected -> expected.withData(data));
                 }
             }
         }

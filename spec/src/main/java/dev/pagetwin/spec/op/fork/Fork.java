@@ -39,8 +39,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "dup_mmap", by = PROGRAM, text = "{mm} forks {child}")
 public record Fork(MmId mm, MmId child) implements Op {
-    // This record is the step that begins the call. A Call.Forking then records the next PTE for CopyPte to copy. In
-    // each step, guard returns null if the step can be taken in state m. step returns the result and the next state.
+    // This record is the step that begins a fork. The nested record CopyPte (fork.copy-pte) is the step that copies one
+    // PTE. Between the steps, the parent has a Forking as its call in progress, which names the next PTE to copy.
+    // In each step, guard returns null if the step can be taken in state m. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginCall(m, mm);
@@ -69,7 +70,7 @@ public record Fork(MmId mm, MmId child) implements Op {
         return Outcome.ok(proceed(m.withMm(child, childMm), mm, child, /* from= */ 0));
     }
 
-    /** The PTE of parent and child after fork: read-only and not exclusive. */
+    /** The PTE that both parent and child have after fork: read-only and without the exclusive bit. */
     private static Pte sharedAfterFork(Pte pte) {
         if (pte instanceof Pte.Present p) {
             return p.withProt(p.prot().min(Prot.RO));
@@ -84,7 +85,8 @@ public record Fork(MmId mm, MmId child) implements Op {
     static Outcome abort(Machine m, MmId mm) {
         MmId child = m.call(mm, Forking.class).child();
         Machine ended = m.withCall(mm, null);
-        return Outcome.failed(Errno.ENOMEM, Zap.begin(ended, child, Va.of(0), Guards.last(m.bounds()), ZapReason.EXIT));
+        Machine childExiting = Zap.begin(ended, child, Va.of(0), Guards.last(m.bounds()), ZapReason.EXIT);
+        return Outcome.failed(Errno.ENOMEM, childExiting);
     }
 
     /** Advances the call past the PTE that it has just handled. */
@@ -115,7 +117,7 @@ public record Fork(MmId mm, MmId child) implements Op {
      * whole ({@code copy_huge_pmd}), or split first if pinned. If the swap count cannot be raised, fork fails with
      * ENOMEM and the child is torn down. Locks: both page table locks.
      *
-     * @param dup whether {@code swap_duplicate} succeeds
+     * @param dup whether {@code swap_duplicate} succeeds. {@code dup.injects()} is true if it is made to fail
      */
     @Operation(kernel = "copy_pte_range", ends = WORK, text = "fork copies a PTE of {mm}")
     public record CopyPte(MmId mm, Alloc dup) implements Op {
@@ -131,11 +133,11 @@ public record Fork(MmId mm, MmId child) implements Op {
             if (dup.injects() && m.mm(mm).swap(call.next()) == null) {
                 return CANNOT_FAIL;
             }
-            // staysExclusive means that the page is exclusive and pinned, so fork cannot share it. The operation
-            // ForkCopy must give the child a copy instead.
+            // fork cannot share a page that is exclusive and pinned. The operation ForkCopy gives the child a copy.
             Pte.Present entry = m.mm(mm).present(call.next());
             boolean isPmdMapped = m.mm(mm).pmdMapped(call.next());
-            return !isPmdMapped && entry != null && Mapping.staysExclusive(m, entry.page()) ? PINNED : null;
+            boolean childNeedsCopy = !isPmdMapped && entry != null && Mapping.staysExclusive(m, entry.page());
+            return childNeedsCopy ? PINNED : null;
         }
 
         @Override
@@ -151,16 +153,18 @@ public record Fork(MmId mm, MmId child) implements Op {
                 return Outcome.ok(proceed(m, mm, call.child(), va.index() + 1));
             }
             if (pte instanceof Pte.Present p && Mapping.staysExclusive(m, p.page())) {
-                // The guard lets a pinned page pass only in a PMD mapping. After the split, ForkCopy copies each page.
+                // The page is pinned. It must be PMD-mapped, or the guard would have rejected the step. Only split the
+                // PMD here. Later ForkCopy steps then copy its pages.
                 return Outcome.ok(PmdMappings.split(m, mm, va));
             }
             Machine out = m;
-            // One address, or all addresses of a PMD mapping (a leaf).
+            // The model stores a PMD mapping as one PTE for each page. pagesAt returns all their addresses, or just va.
             List<Va> pages = m.mm(mm).pagesAt(va);
             for (Va page : pages) {
-                out = copyExpectedContent(copyToChild(out, call.child(), page), mm, call.child(), page);
+                out = copyToChild(out, call.child(), page);
+                out = copyExpectedContent(out, mm, call.child(), page);
             }
-            // A Leaf marks a range of PTEs as one PMD mapping. The child needs that mark too.
+            // A Leaf marks those PTEs as one PMD mapping. The child needs that mark too.
             Leaf leaf = m.mm(mm).leaves().get(va);
             if (leaf != null) {
                 out = out.withMm(call.child(), out.mm(call.child()).withLeaf(va, leaf));

@@ -35,6 +35,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
         ends = WORK,
         text = "the pinned page of {mm} is copied to {page} for the child")
 public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
+    // This step continues a fork. The parent has a Forking as its call in progress, whose next() is the address to
+    // copy. guard returns null if the step can be taken in state m. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         if (!m.alive(mm)) {
@@ -44,6 +46,7 @@ public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
             return NO_SUCH_CALL;
         }
         Pte.Present entry = m.mm(mm).present(call.next());
+        // Only a page that is exclusive and pinned (staysExclusive) is copied. fork shares all other pages.
         if (entry == null || !Mapping.staysExclusive(m, entry.page())) {
             return NOT_PINNED;
         }
@@ -64,8 +67,10 @@ public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
         Page copy = source.tagged() ? source : source.withoutTags(TagState.UNTAGGED);
         Vma vma = m.mm(call.child()).vmas().at(va);
         Machine out = TagStorageUse.allocateFolio(m, page, Folio.NEW, vma.mte()).withPage(page, copy);
-        out = Mapping.mapNewPage(
-                out, call.child(), va, new Pte.Present(page, vma.prot(), vma.mte(), /* dirty= */ true));
-        return Outcome.ok(Fork.proceed(Fork.copyExpectedContent(out, mm, call.child(), va), mm, call));
+        Pte.Present childPte = new Pte.Present(page, vma.prot(), vma.mte(), /* dirty= */ true);
+        out = Mapping.mapNewPage(out, call.child(), va, childPte);
+        // Record that the child must read the same content at this address as the parent.
+        out = Fork.copyExpectedContent(out, mm, call.child(), va);
+        return Outcome.ok(Fork.proceed(out, mm, call)); // advances the fork to its next PTE
     }
 }

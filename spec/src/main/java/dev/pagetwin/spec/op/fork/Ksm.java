@@ -22,10 +22,10 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of kernel same-page merging ({@code try_to_merge_one_page}): protect two pages, and then merge them. KSM
- * may do so in every private VMA, as with {@code PR_SET_MEMORY_MERGE}. A page with memory tags is never merged, because
- * {@code memcmp_pages} reports it as different. KSM's search for equal pages is not modelled: the pages are arguments
- * of the step. A later write to a merged page is an ordinary copy-on-write fault.
+ * The steps of kernel same-page merging ({@code try_to_merge_one_page}): write-protect each of two pages, and then
+ * merge them. KSM may do so in every private VMA, as with {@code PR_SET_MEMORY_MERGE}. A page with memory tags is never
+ * merged, because {@code memcmp_pages} reports it as different from any other page. KSM's search for equal pages is not
+ * modelled: the pages are arguments of the step. A later write to a merged page is an ordinary copy-on-write fault.
  *
  * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
  * reject it. {@code step} returns the result and the next state.
@@ -102,7 +102,7 @@ public final class Ksm {
             if (m.folio(own).locked() || m.folio(page).locked()) {
                 return FOLIO_LOCKED;
             }
-            // Only Protect makes a KSM page, so any other page may still change.
+            // Both pages must have been through Protect, which sets ksm(). Until then their content may still change.
             if (!m.folio(own).ksm() || !m.folio(page).ksm()) {
                 return WRITABLE;
             }
@@ -121,7 +121,7 @@ public final class Ksm {
             Pte.Present merged = new Pte.Present(page, vma.prot().min(Prot.RO), vma.mte(), /* dirty= */ false);
             // The old PTE's dirty bit moves to its folio.
             Machine out = m.withFolio(old.page(), own.withDirty(own.dirty() || old.dirty()));
-            return Outcome.ok(releaseOldPage(m, mm, va, Mapping.setPte(out, mm, va, merged)));
+            return Outcome.ok(Release.putAfterUnmap(Mapping.setPte(out, mm, va, merged), old.page()));
         }
     }
 
@@ -152,9 +152,11 @@ public final class Ksm {
             Pte.Present old = m.mm(mm).presentAt(va);
             Folio own = m.folio(old.page());
             Vma vma = m.mm(mm).vmas().at(va);
+            Pte.Zero zeroPagePte = new Pte.Zero(vma.prot().readable(), vma.mte());
+            // The old PTE's dirty bit moves to its folio.
             Machine out = m.withFolio(old.page(), own.withDirty(own.dirty() || old.dirty()))
-                    .withPte(mm, va, new Pte.Zero(vma.prot().readable(), vma.mte()));
-            return Outcome.ok(releaseOldPage(m, mm, va, out));
+                    .withPte(mm, va, zeroPagePte);
+            return Outcome.ok(Release.putAfterUnmap(out, old.page()));
         }
     }
 
@@ -169,12 +171,5 @@ public final class Ksm {
             return NOT_PRESENT;
         }
         return m.folio(entry.page()).large() ? LARGE : null;
-    }
-
-    /**
-     * Drops the reference on the page that the PTE mapped in {@code m}. {@code remapped} is the state with the new PTE.
-     */
-    private static Machine releaseOldPage(Machine m, MmId mm, Va va, Machine remapped) {
-        return Release.putAfterUnmap(remapped, m.mm(mm).presentAt(va).page());
     }
 }

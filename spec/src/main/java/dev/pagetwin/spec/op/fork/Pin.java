@@ -21,18 +21,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Takes a long-term pin ({@code pin_user_pages_fast}, {@code FOLL_LONGTERM}). A private page must be exclusive, so that
  * COW cannot replace it; otherwise a write fault or {@code unshare} comes first. Reclaim may still unmap a pinned shmem
- * page, which then stays in the file. Locks: none
- * (GUP-fast); while fork runs and at exit it waits ({@code write_protect_seq}).
+ * page, which then stays in the file. Locks: none (GUP-fast); while fork runs and at exit it waits
+ * ({@code write_protect_seq}).
  *
  * @param write whether the device may write, for which the PTE has to be writable
  */
 @Operation(kernel = "pin_user_pages_fast", by = PROGRAM, text = "{mm} pins its page at {va}")
 public record Pin(MmId mm, Va va, boolean write) implements Op {
+    // guard and canPin return null if the page can be pinned in state m, or else the reason why not. A step that would
+    // have to wait, or to fault first, is rejected too. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = canPin(m, mm, va, write);
-        // A long-term pin on a frame of tag storage would keep its block from ever holding tags.
-        return rejection == null && m.blockAround(m.mm(mm).presentAt(va).page()) != null ? TAG_STORAGE : rejection;
+        if (rejection != null) {
+            return rejection;
+        }
+        // RAM that is meant for memory tags (tag storage) may be lent out for data. To hold tags again, it needs the
+        // data to be migrated away. A long-term pin would prevent that.
+        Pfn page = m.mm(mm).presentAt(va).page();
+        boolean isInTagStorage = m.blockAround(page) != null;
+        return isInTagStorage ? TAG_STORAGE : null;
     }
 
     /** Preconditions of both short-term and long-term pins. */
@@ -52,17 +60,20 @@ public record Pin(MmId mm, Va va, boolean write) implements Op {
         if (entry == null) {
             return NOT_PRESENT;
         }
-        if (!m.page(entry.page()).exclusive() && !m.file().holds(entry.page())) {
+        boolean isShmem = m.file().holds(entry.page());
+        if (!m.page(entry.page()).exclusive() && !isShmem) {
             return NOT_EXCLUSIVE;
         }
-        return space.pins().has(va) ? PINNED : null;
+        return space.pins().has(va) ? PINNED : null; // the model allows one pin for each address
     }
 
     @Override
     public Outcome step(Machine m) {
         Mm space = m.mm(mm);
         Pfn page = space.presentAt(va).page();
-        PinnedPage pin = new PinnedPage(page, write, /* placed= */ !m.file().holds(page));
+        // A "placed" page must stay mapped at its address. That is not required of shmem, which reclaim may unmap.
+        boolean isShmem = m.file().holds(page);
+        PinnedPage pin = new PinnedPage(page, write, /* placed= */ !isShmem);
         return Outcome.ok(m.withMm(mm, space.withPins(space.pins().with(va, pin))));
     }
 }

@@ -16,8 +16,13 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Unshares a page before a read-only pin ({@code FAULT_FLAG_UNSHARE}). Like a write fault, but it also works in a
- * read-only VMA and leaves the PTE read-only.
+ * The steps of an unshare fault ({@code FAULT_FLAG_UNSHARE}), which gives a process an exclusive page
+ * ({@code PageAnonExclusive}) before a read-only pin. Like a write fault, it either reuses the page or copies it. But
+ * it also works in a read-only VMA, and leaves the PTE read-only. Both faults map a copy by the same step,
+ * {@link Cow.Map} ({@code cow.map} in traces).
+ *
+ * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
+ * reject it. {@code step} returns the result and the next state.
  */
 public final class Unshare {
     private Unshare() {}
@@ -48,7 +53,7 @@ public final class Unshare {
      * maps the copy read-only. Locks: {@code mmap_lock} (read), until {@code cow.map}.
      *
      * @param page the frame to copy to, or null if none can be allocated
-     * @param busy whether another task holds a transient reference, so that a sole owner copies too
+     * @param busy whether another task briefly holds a reference. The page is then copied even if it has a single owner
      */
     @Operation(kernel = "wp_page_copy", text = "the page of {mm} at {va} is copied to {page}, to be pinned")
     public record Copy(MmId mm, Va va, @Nullable Pfn page, boolean busy) implements Op {

@@ -22,9 +22,11 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps for the shared zero page, which a read fault may map. Its data and tags are always zero, so the model has
- * no frame for it, and never clears, saves or copies its tags. In each step, {@code guard} returns null if it can be
- * taken in state {@code m}, and {@code step} returns the result and the next state.
+ * The steps for the shared zero page, which a read fault may map. The zero page's data and tags are always zero. So the
+ * model has no frame for it, only a special kind of PTE ({@code Pte.Zero}), and never clears, saves or copies its tags.
+ *
+ * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
+ * reject it. {@code step} returns the result and the next state.
  */
 public final class ZeroPage {
     private ZeroPage() {}
@@ -73,7 +75,8 @@ public final class ZeroPage {
                 return NOT_PERMITTED;
             }
             boolean mte = m.mm(mm).vmas().at(va).mte();
-            return m.mm(mm).zero(va) == null ? NOT_ZERO_PAGE : Guards.canAllocate(m, page, mte);
+            boolean mapsZeroPage = m.mm(mm).zero(va) != null;
+            return mapsZeroPage ? Guards.canAllocate(m, page, mte) : NOT_ZERO_PAGE;
         }
 
         @Override
@@ -96,8 +99,9 @@ public final class ZeroPage {
     public record Remap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
+            // A folio split replaces the PTEs with migration entries, as migration does. This step removes one of them.
             Rejection rejection = Mapping.canRemapPte(m, mm, va);
-            // canRemapPte rejects a missing entry. The test for null below is for the nullness checker.
+            // canRemapPte has rejected a missing migration entry. The null test is only for the nullness checker.
             Pte.Migration entry = m.alive(mm) ? m.mm(mm).migration(va) : null;
             if (rejection != null || entry == null) {
                 return rejection;
@@ -106,16 +110,19 @@ public final class ZeroPage {
             if (folio.large()) {
                 return LARGE;
             }
-            if (folio.moved()) {
+            if (folio.moved()) { // a migration has replaced the folio with its copy
                 return MOVED;
             }
-            if (m.file().holds(entry.page())) {
+            if (m.file().holds(entry.page())) { // a shmem page
                 return FILE_BACKED;
             }
-            Page page = m.page(entry.page());
             rejection = Guards.notMlocked(m, mm, va, /* len= */ 1);
+            if (rejection != null) {
+                return rejection;
+            }
+            Page page = m.page(entry.page());
             boolean differsFromZeroPage = page.data() != 0 || page.tagged();
-            return rejection == null && differsFromZeroPage ? DIFFERENT : rejection;
+            return differsFromZeroPage ? DIFFERENT : null;
         }
 
         @Override
@@ -139,6 +146,7 @@ public final class ZeroPage {
             if (!(m.mm(mm).call() instanceof Forking call)) {
                 return NO_SUCH_CALL;
             }
+            // The fork in progress is about to copy the PTE at call.next().
             return m.mm(mm).ptes().get(call.next()) instanceof Pte.Zero ? null : NOT_ZERO_PAGE;
         }
 

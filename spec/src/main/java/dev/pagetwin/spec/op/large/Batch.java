@@ -40,9 +40,11 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Steps that handle a <em>batch</em>: consecutive PTEs that map one large folio alike ({@code folio_pte_batch}). Most
- * repeat a single-PTE step. {@code PteBatch.matching} finds the batch; {@code write} makes it compare the write bit. A
- * {@code guard} returns null to allow its step in state {@code m}, and {@code NOT_LARGE} for fewer than two PTEs.
+ * Steps that handle a <em>batch</em>: consecutive PTEs that map consecutive pages of one large folio with the same
+ * attributes ({@code folio_pte_batch}). The first four continue the system call in progress, {@code m.call(...)}, by
+ * repeating its single-PTE step. {@code guard} returns null if a step is allowed in the state {@code m}, and
+ * {@code NOT_LARGE} if the batch has fewer than two PTEs. {@code PteBatch} finds the batch. If its argument
+ * {@code write} is true, the PTEs must also agree in their write bit.
  */
 public final class Batch {
     private Batch() {}
@@ -61,7 +63,7 @@ public final class Batch {
 
         private List<Va> nextBatch(Machine m) {
             Va next = m.call(mm, Forking.class).next();
-            Predicate<Pfn> canBeShared = page -> !Mapping.staysExclusive(m, page); // not exclusive and pinned
+            Predicate<Pfn> canBeShared = page -> !Mapping.staysExclusive(m, page); // false for a pinned exclusive page
             List<Va> batch = PteBatch.matching(m, mm, next, Guards.last(m.bounds()), /* write= */ false, canBeShared);
             return batch.stream()
                     .takeWhile(va -> m.mm(mm).presentAt(va).dirty()
@@ -71,9 +73,8 @@ public final class Batch {
 
         @Override
         public Outcome step(Machine m) {
-            List<Va> batch = nextBatch(m);
             Machine out = m;
-            for (Va va : batch) { // once for each PTE; CopyPte finds the next PTE itself
+            for (Va va : nextBatch(m)) { // once for each PTE; CopyPte finds the next PTE itself
                 out = new CopyPte(mm, Alloc.OK).step(out).machine();
             }
             return Outcome.ok(out);
@@ -140,9 +141,9 @@ public final class Batch {
 
         private List<Va> nextBatch(Machine m) {
             Protecting call = m.call(mm, Protecting.class);
-            Pte.Present target = Mprotect.newPte(m, mm, call.next()); // null if the PTE maps no page
+            Pte.Present newPte = Mprotect.newPte(m, mm, call.next()); // null if the PTE maps no page
             Predicate<Pfn> needsNoTagInit =
-                    page -> target == null || !TagStorageUse.needsTagInit(m, target.withPage(page));
+                    page -> newPte == null || !TagStorageUse.needsTagInit(m, newPte.withPage(page));
             return PteBatch.matching(m, mm, call.next(), call.last(), /* write= */ true, needsNoTagInit);
         }
 
@@ -177,7 +178,7 @@ public final class Batch {
             Pfn page = m.mm(mm).presentAt(va).page();
             Machine out = canBecomeLazyFree(m, page) ? markLazyFree(m, batch, page) : m;
             for (Va address : batch) {
-                out = out.withGhost(mm, address, Content::lazilyFreed); // a load may now return zeroes too
+                out = out.withGhost(mm, address, Content::lazilyFreed); // from now on, a load may also return zeroes
             }
             return Outcome.ok(out);
         }
@@ -223,18 +224,19 @@ public final class Batch {
             List<Va> batch = PteBatch.wholeFolio(m, mm, va, /* write= */ true);
             Pfn page = m.mm(mm).presentAt(va).page();
             boolean dirty = m.folio(page).dirty() || PteBatch.anyDirty(m, mm, batch);
-            if (busy || dirty || m.references(page) > Folios.mappings(m, page)) { // the discard fails
-                Folio kept = m.folio(page).withDirty(dirty).withLazyFree(false); // the discard fails
+            boolean hasExtraReference = busy || m.references(page) > Folios.mappings(m, page);
+            if (dirty || hasExtraReference) { // the discard fails, and the mapping is restored
+                Folio kept = m.folio(page).withDirty(dirty).withLazyFree(false);
                 boolean allDirty = batch.stream()
                         .allMatch(address -> m.mm(mm).presentAt(address).dirty());
-                Machine restored = // if only some PTEs were dirty, all are restored as dirty
-                        PteBatch.anyDirty(m, mm, batch) && !allDirty ? PteBatch.gatherYoungAndDirty(m, mm, batch) : m;
+                boolean partlyDirty = PteBatch.anyDirty(m, mm, batch) && !allDirty;
+                Machine restored = partlyDirty ? PteBatch.gatherYoungAndDirty(m, mm, batch) : m; // all become dirty
                 return Outcome.failed(Errno.EBUSY, restored.withFolio(m.head(page), kept));
             }
-            Machine out = PmdMappings.split(m, mm, va); // has no effect on a range of PTEs
+            Machine out = PmdMappings.split(m, mm, va); // does nothing unless the folio is PMD-mapped
             for (Va address : batch) {
                 Pfn unmapped = m.mm(mm).presentAt(address).page();
-                // An address has no VMA if a munmap in progress has yet to zap its PTE.
+                // The discard acts like MADV_DONTNEED, unless a munmap in progress has already removed the VMA.
                 ZapReason reason = m.mm(mm).vmas().has(address) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
                 Mm space = resetExpectedContent(out, out.mm(mm), address, reason); // the old data is lost
                 out = out.withMm(mm, space.withoutPte(address));

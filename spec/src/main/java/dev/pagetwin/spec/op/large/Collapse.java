@@ -37,8 +37,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "collapse_huge_page", text = "khugepaged collapses {va} of {mm} into {page}")
 public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean busy) implements Op {
-    // This record is the step that begins the collapse, which a Call.Collapsing then records. Copy and Install
-    // complete it, and Abort can end it at any point.
+    // This record is the step that begins the collapse. From then on, the process has a Collapsing as its call in
+    // progress. The nested steps Copy and Install complete the collapse, and Abort can end it at any point.
     // In each step, guard returns null if the step can be taken in state m. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
@@ -58,8 +58,8 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         if (m.mm(mm).pmdMapped(va)) {
             return PMD_MAPPED;
         }
-        // If memory for tags is reserved on demand (managed), the new folio would need such a reservation first. The
-        // model leaves that out, and does not collapse a tagged VMA then.
+        // managed(): the memory for tags is reserved on demand, so a tagged folio would first need a reservation. That
+        // is not modelled for a collapse, so a tagged VMA is rejected.
         if (m.managed() && m.mm(mm).vmas().at(va).mte()) {
             return NOT_TAGGABLE;
         }
@@ -140,11 +140,10 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         @Override
         public Outcome step(Machine m) {
             Collapsing call = m.call(mm, Collapsing.class);
-            // The page for an address without a source normally has no tags (blank). The option scrub models SPARC,
-            // where a zeroed page gets zero tags.
-            Page zeroed = m.bounds().profile().scrub()
-                    ? m.blank().withTags(m.zeroContent().tags())
-                    : m.blank();
+            // An address without a present page (a hole) gets a zeroed page. That page normally has no tags. On SPARC,
+            // which the option scrub models, every zeroed page gets zero tags.
+            boolean zeroingSetsTags = m.bounds().profile().scrub();
+            Page zeroed = zeroingSetsTags ? m.blank().withTags(m.zeroContent().tags()) : m.blank();
             Machine out = m.withCall(mm, new Collapsing(call.va(), call.order(), call.to(), /* copied= */ true));
             for (int i = 0; i < 1 << call.order(); i++) {
                 Pte.Present entry = m.mm(mm).present(call.va().plus(i));

@@ -23,8 +23,9 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Operations specific to large folios. All other operations accept large folios too, and act on the folio of the given
- * page or on one of its PTEs. A folio is freed whole with its last reference.
+ * The fault that allocates a large folio, and helpers that other operations on large folios share. The model's ordinary
+ * operations, such as reclaim and migration, accept large folios too. A folio is freed as a whole when its last
+ * reference is dropped.
  *
  * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
  * reject it. {@code step} returns the result and the next state.
@@ -69,15 +70,17 @@ public final class Large {
         }
     }
 
-    /** Zeroes a new folio of any order, and maps it for a write. */
+    /** Zeroes the new folio that starts at the frame {@code head}, and maps it writable and dirty at {@code va}. */
     public static Machine mapZeroed(Machine m, MmId mm, Va va, Pfn head) {
         boolean mte = m.mm(mm).vmas().at(va).mte();
         Machine out = m;
         for (int i = 0; i < m.folio(head).pages(); i++) {
             Pte.Present entry = new Pte.Present(head.plus(i), Prot.RW, mte, /* dirty= */ true);
-            // withStorageCheck makes a tagged PTE PROT_NONE if its page has no tag storage yet.
-            out = dev.pagetwin.spec.op.access.Fault.zeroed(out, head.plus(i), mte)
-                    .withPte(mm, va.plus(i), TagStorageUse.withStorageCheck(out, entry));
+            // If memory for tags is reserved on demand, the page may have none yet. A tagged PTE is then made
+            // PROT_NONE, so that the first access faults and reserves that memory.
+            Pte.Present installed = TagStorageUse.withStorageCheck(out, entry);
+            out = dev.pagetwin.spec.op.access.Fault.zeroed(out, head.plus(i), mte);
+            out = out.withPte(mm, va.plus(i), installed);
         }
         return out;
     }
@@ -95,6 +98,7 @@ public final class Large {
         if (space.vmas().at(va).shared()) {
             return FILE_BACKED;
         }
+        // The model stores a VMA's attributes for each page. Pages with equal attributes count as one VMA.
         for (int i = 1; i < 1 << order; i++) {
             if (!space.vmas().at(va.plus(i)).equals(space.vmas().at(va))) {
                 return SPANS_VMAS;

@@ -26,16 +26,19 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps that swap in a large folio ({@code do_swap_page}), after {@code swap-in.lookup} has begun the fault. The
- * faulting page may be anywhere in the folio. Pages, slots and addresses run in parallel: the page two frames after the
- * faulting page has the slot two after the faulting slot, and the address two pages after the faulting address.
- * {@code call.held()} is the faulting page, on which the fault holds a reference.
+ * The steps that swap in a large folio ({@code do_swap_page}): {@link Read} and then {@link Map}. An earlier step has
+ * begun the fault, and has given the process a {@code SwappingIn} as its call in progress. That record, named
+ * {@code call} below, has the faulting address and slot. After the read it also has the faulting page,
+ * {@code call.held()}, on which the fault holds a reference.
+ *
+ * <p>The faulting page may be anywhere in the folio. Frames, slots and addresses are all consecutive: if the fault at
+ * address 6 has slot 10 and frame 2, then address 7 has slot 11 and frame 3.
  *
  * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
  * reject it. {@code step} returns the result and the next state.
  *
  * <p>A read may <em>bypass</em> the swap cache. The fault then <em>claims</em> the slots, so that no other task reads
- * or frees them. The claim ends with the fault, which {@code m.withCall(mm, null)} ends.
+ * or frees them. {@code m.withCall(mm, null)} ends the fault, and so releases the claim.
  */
 public final class LargeSwapIn {
     private LargeSwapIn() {}
@@ -46,14 +49,14 @@ public final class LargeSwapIn {
      * orders, and finally to {@code swap-in.read}. Locks: the lock of the slots' cluster.
      *
      * @param page the first frame to read into
-     * @param bypass whether the swap cache is skipped, which claims the slots. Only the swap count of the fault's slot
-     *     decides
+     * @param bypass whether the swap cache is skipped. This needs a synchronous device, and a swap count of 1 for the
+     *     faulting slot. The swap counts of the other slots do not matter
      */
     @Operation(kernel = "alloc_swap_folio", text = "large folio {page} is read for {mm}")
     public record Read(MmId mm, Pfn page, int order, boolean bypass) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = SwapIn.needsPage(m, mm); // a swap fault that has no page yet
+            Rejection rejection = SwapIn.needsPage(m, mm); // requires a swap fault that has no page yet
             if (rejection != null) {
                 return rejection;
             }
@@ -76,9 +79,10 @@ public final class LargeSwapIn {
         private @Nullable Rejection canReadSlots(Machine m, SwappingIn call) {
             SlotId first = call.slot().plus(-indexInFolio(call));
             for (int i = 0; i < 1 << order; i++) {
-                // The slot belongs to the shmem file. The model has no large shmem folios, so the slot must not get a
-                // large folio in the swap cache, where the file would find it. A bypass hides the folio from the file.
-                if (!bypass && m.file().users(first.plus(i)) > 0) {
+                // The model has no large shmem folios, so shmem must never find a large folio in the swap cache. A read
+                // that bypasses the swap cache is harmless.
+                boolean belongsToShmem = m.file().users(first.plus(i)) > 0;
+                if (belongsToShmem && !bypass) {
                     return FILE_BACKED;
                 }
                 Rejection rejection = SwapIn.canReadSlot(m, first.plus(i));
@@ -89,12 +93,12 @@ public final class LargeSwapIn {
             return null;
         }
 
-        /** The position of the faulting page in the folio. The folio's slots are aligned to its size. */
+        /** The position of the faulting page in the folio. The folio's first slot is a multiple of the folio's size. */
         private int indexInFolio(SwappingIn call) {
             return call.slot().index() % (1 << order);
         }
 
-        /** Requires that the addresses of the slots form an aligned range too, within one private VMA. */
+        /** Requires that the addresses for the folio's pages form an aligned range within one private VMA. */
         private @Nullable Rejection alignedPrivateRange(Machine m, SwappingIn call) {
             Vma vma = m.mm(mm).vmas().at(call.va());
             if (vma.shared()) {
@@ -141,7 +145,7 @@ public final class LargeSwapIn {
                 return NOT_LARGE;
             }
             Vma vma = m.mm(mm).vmas().at(call.va());
-            // The fault must wait while another task initialises the tags of any page. waitsForTags is then not null.
+            // The fault must wait while another task initialises the tags of any page of the folio.
             boolean waits = m.pagesOf(call.held()).stream()
                     .anyMatch(subpage -> Mapping.waitsForTags(m, Mapping.swapInPte(vma, subpage)) != null);
             return waits ? TAGS_LOCKED : null;
@@ -156,8 +160,8 @@ public final class LargeSwapIn {
             }
             Folio folio = m.folio(page);
             if (call.bypass()) {
-                // The folio is not in the swap cache, so no later fault could find it. Free it. With the claim gone,
-                // swapFree frees each slot that has no swap entry left.
+                // The folio is not in the swap cache, so no later fault could find it. End the fault and free the
+                // folio. Then swapFree frees each slot to which no swap entry refers any more.
                 Machine out = Release.put(m.withCall(mm, null), page);
                 for (Pfn subpage : m.pagesOf(page)) {
                     out = Release.swapFree(out, call.slot().plus(subpage.index() - page.index()));
@@ -176,14 +180,16 @@ public final class LargeSwapIn {
             return Outcome.failed(Errno.EAGAIN, Folios.removeFromSwapCacheAndPut(m.withCall(mm, null), page));
         }
 
-        /** Whether the swap entries still match the folio: consecutive slots, all or none exclusive. */
+        /**
+         * Whether each page of the folio still has the swap entry for its own slot, at its own address in the faulting
+         * VMA. The entries must also agree in their exclusive bit.
+         */
         private boolean swapEntriesMatch(Machine m, SwappingIn call) {
             Pte.Swap entry = m.mm(mm).swap(call.va());
             Vma vma = m.mm(mm).vmas().at(call.va());
             boolean pageStillHasSlot = call.bypass() || Objects.equals(call.slot(), m.slotOf(call.held()));
             return pageStillHasSlot
                     && entry != null
-                    // Each page needs the swap entry for its own slot, at its own address, in the faulting VMA.
                     && m.pagesOf(call.held()).stream().allMatch(subpage -> {
                         int distance = subpage.index() - call.held().index();
                         int va = call.va().index() + distance;

@@ -26,11 +26,12 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps for a transparent huge page (THP) that one PMD maps. A THP has the largest folio order of the model.
- * Unmapping, fork, mprotect and mremap handle the whole mapping in one step. An operation on a single page must split
- * the mapping first. Either all pages of the THP are exclusive or none is, because Linux keeps
- * {@code PageAnonExclusive} only in the head page. The state stores the mapping as one PTE for each page, plus a
- * {@link Leaf} at its first address.
+ * The steps for a transparent huge page (THP) that one PMD maps. A THP has the largest folio order of the model. The
+ * model stores a PMD mapping as one PTE for each page, plus a marker at the first address, called a {@link Leaf}.
+ *
+ * <p>Unmapping, fork, mprotect and mremap handle the whole mapping in one step. An operation on a single page must
+ * split the mapping first. Either all pages of the THP are exclusive or none is, because Linux keeps
+ * {@code PageAnonExclusive} only in the head page.
  *
  * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
  * reject it. {@code step} returns the result and the next state.
@@ -57,10 +58,12 @@ public final class Pmd {
         @Override
         public Outcome step(Machine m) {
             int order = m.bounds().order();
-            Outcome out = new Large.Fault(mm, va, order, page).step(m);
-            // Large.Fault has mapped the folio with PTEs, so mark them as one PMD. With a null page the allocation has
-            // failed instead, and out is ENOMEM.
-            return page == null ? out : Outcome.ok(withPmdMapping(out.machine(), new Leaf(order)));
+            Outcome mappedByPtes = new Large.Fault(mm, va, order, page).step(m);
+            if (page == null) {
+                return mappedByPtes; // the allocation has failed with ENOMEM, so nothing is mapped
+            }
+            // Mark the new PTEs as one PMD mapping.
+            return Outcome.ok(withPmdMapping(mappedByPtes.machine(), new Leaf(order)));
         }
 
         private Machine withPmdMapping(Machine m, Leaf leaf) {
@@ -73,7 +76,7 @@ public final class Pmd {
      * unless the page is pinned; no architecture hook is called for these. Locks: the page table lock.
      *
      * @param va the first page of the PMD mapping
-     * @param freeze whether migration entries are wanted
+     * @param freeze true to install migration entries, as before a folio split. False keeps the kind of entry
      */
     @Operation(kernel = "__split_huge_pmd", text = "the PMD of {mm} at {va} is split")
     public record Split(MmId mm, Va va, boolean freeze) implements Op {
@@ -90,10 +93,11 @@ public final class Pmd {
 
         @Override
         public Outcome step(Machine m) {
-            // staysExclusive means that the page is exclusive and pinned. It must stay mapped, so it gets present PTEs.
-            boolean frozen =
+            // A page that is exclusive and pinned (staysExclusive) must stay mapped, so it gets no migration entry.
+            boolean getsMigrationEntries =
                     freeze && !Mapping.staysExclusive(m, m.mm(mm).presentAt(va).page());
-            return Outcome.ok(PmdMappings.split(frozen ? PmdMappings.toMigrationEntries(m, mm, va) : m, mm, va));
+            Machine out = getsMigrationEntries ? PmdMappings.toMigrationEntries(m, mm, va) : m;
+            return Outcome.ok(PmdMappings.split(out, mm, va));
         }
     }
 
@@ -186,7 +190,10 @@ public final class Pmd {
             return m.page(entry.page()).exclusive() || hasSingleOwner(m, entry.page()) ? null : SHARED;
         }
 
-        /** Whether the only references are the PMD mapping and those of the swap cache, which can be dropped. */
+        /**
+         * Whether the PMD mapping holds the folio's only reference. References of the swap cache, one for each page,
+         * are ignored if the folio can be removed from there.
+         */
         private static boolean hasSingleOwner(Machine m, Pfn page) {
             int cacheReferences = m.folio(page).cached() ? m.folio(page).pages() : 0;
             return m.references(page) == 1 + cacheReferences && (cacheReferences == 0 || Release.canFreeSwap(m, page));
@@ -195,7 +202,7 @@ public final class Pmd {
         @Override
         public Outcome step(Machine m) {
             Pfn page = m.mm(mm).presentAt(va).page();
-            // A folio that is not exclusive yet becomes so only if the swap cache gives up its references.
+            // A folio that is not exclusive yet must leave the swap cache before it becomes exclusive.
             Machine out = m.page(page).exclusive() ? m : Release.deleteFromSwapCache(m, page);
             for (Va address : m.mm(mm).pagesAt(va)) {
                 Pte.Present entry = m.mm(mm).presentAt(address);

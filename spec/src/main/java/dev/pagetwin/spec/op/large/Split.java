@@ -23,17 +23,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * ({@code remap_page}), also after EAGAIN. Each page keeps its data, tags, {@code PG_mte_tagged} and slot. Locks: folio
  * lock, references frozen.
  *
- * @param page a page of the folio; in an uneven split, the one that ends up in the smallest folio
- * @param busy whether another task holds a transient reference
- * @param into the new order; never 1, which only exists in scaled-down presets
- * @param uneven whether the folio is halved, and then the half with the page, down to that order ({@code folio_split});
- *     the other halves stay whole
+ * @param page a page of the folio
+ * @param busy whether another task briefly holds a reference, which makes the split fail with EAGAIN
+ * @param into the order of the new folios. Never 1, because Linux has no anonymous folios of order 1
+ * @param uneven false to split the whole folio into pieces of order {@code into}. True to halve it repeatedly
+ *     ({@code folio_split}): only the half that contains {@code page} is split further, down to order {@code into}
  */
 @Operation(kernel = "__split_huge_page", text = "the folio of {page} is split")
 public record Split(Pfn page, boolean busy, int into, boolean uneven) implements Op {
+    // Migration's steps isolate and unmap the folio beforehand. Afterwards they remap and unlock it, even if the split
+    // has failed. guard returns null if the split can be tried in state m. step returns the result and the next state.
+
     /** A split into single pages. */
     public Split(Pfn page, boolean busy) {
-        this(page, busy, 0, /* uneven= */ false);
+        this(page, busy, /* into= */ 0, /* uneven= */ false);
     }
 
     @Override
@@ -43,13 +46,13 @@ public record Split(Pfn page, boolean busy, int into, boolean uneven) implements
             return rejection;
         }
         Folio folio = m.folio(page);
-        if (folio.to() != null) {
+        if (folio.to() != null) { // a real migration has already allocated a destination
             return COPIED;
         }
         if (folio.order() <= into) {
             return NOT_LARGE;
         }
-        if (folio.cached() && (into > 0 || uneven)) {
+        if (folio.cached() && (into > 0 || uneven)) { // a folio in the swap cache splits only evenly, into single pages
             return CACHED;
         }
         if (Folios.mappings(m, page) > 0) {
@@ -67,19 +70,24 @@ public record Split(Pfn page, boolean busy, int into, boolean uneven) implements
         Machine out = m;
         for (Pfn subpage : m.pagesOf(page)) {
             int order = newOrderOf(subpage);
-            // Only the head page of each new folio gets an entry.
-            if (Bounds.aligned(subpage.index(), order, m.bounds().pages())) {
-                Folio piece =
-                        new Folio(order, folio.lock(), null, folio.dirty(), /* writeback= */ false, m.slotOf(subpage));
+            boolean isHeadOfNewFolio = Bounds.aligned(subpage.index(), order, m.bounds().pages());
+            if (isHeadOfNewFolio) {
+                Folio piece = new Folio(
+                        order, folio.lock(), /* to= */ null, folio.dirty(), /* writeback= */ false, m.slotOf(subpage));
                 out = out.withFolio(subpage, piece.withLazyFree(folio.lazyFree()));
             }
         }
         return Outcome.ok(out);
     }
 
-    /** The order of the page's new folio; in an uneven split it depends on the distance from the target. */
+    /**
+     * The order of the new folio that contains {@code subpage}. For example, split frames 0 to 15 unevenly into order 0
+     * at frame 0. Then frames 8 to 15 have order 3, and frames 4 to 7 have order 2. Frames 2 and 3 would have order 1,
+     * which does not exist, so they get order 0, like frames 0 and 1.
+     */
     private int newOrderOf(Pfn subpage) {
-        // The highest bit in which the two frames differ is the order of the half that parts them.
+        // Repeated halving separates subpage from page at some point. The two halves then have this order: the position
+        // of the highest bit in which the frame numbers differ. It is -1 for page itself.
         int halfOrder = Integer.SIZE - 1 - Integer.numberOfLeadingZeros(subpage.index() ^ page.index());
         return uneven && halfOrder > Math.max(into, 1) ? halfOrder : into;
     }

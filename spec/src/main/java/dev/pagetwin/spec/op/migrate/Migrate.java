@@ -26,9 +26,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The steps of page migration ({@code migrate_pages_batch}): isolate, unmap, copy, move, remap, finish. As in Linux
- * 6.12 the copy comes before the move. Until the move, the copy is <em>uncommitted</em>: a failed move is retried with
- * the same destination, or undone. A {@code guard} returns null to allow its step in the immutable state {@code m}, or
- * else the reason to reject it. {@code m.kept(page)} counts the references of page cache, swap cache and isolation.
+ * 6.12, the copy comes before the move, in which the destination takes the source's place. Until the move, the
+ * destination is <em>uncommitted</em>. A failed move is retried with the same destination, or undone.
+ *
+ * <p>In each step, {@code guard} returns null if the step can be taken in the immutable state {@code m}, or else the
+ * reason to reject it. {@code step} returns the result and the next state. {@code m.file()} is the model's shmem file.
+ * {@code m.kept(page)} counts the references that the page cache, the swap cache and LRU isolation hold.
  */
 public final class Migrate {
     private Migrate() {}
@@ -87,7 +90,7 @@ public final class Migrate {
      * Migration copies the unmapped folio's data and tags ({@code copy_highpage}). The destination is allocated now,
      * unless {@code migrate-alloc} or an earlier attempt has done so. Locks: the locks of both folios.
      *
-     * @param to the frame to copy to, or null if none can be allocated, which the kernel tries before it unmaps
+     * @param to the frame to copy to, or null if none can be allocated. Linux allocates earlier, before it unmaps
      */
     @Operation(kernel = "folio_mc_copy", text = "{page} is copied to {to}")
     public record Copy(Pfn page, @Nullable Pfn to) implements Op {
@@ -108,7 +111,7 @@ public final class Migrate {
             if (m.file().holds(page) && m.pinsOfFolio(page) > 0) {
                 return PINNED;
             }
-            if (m.folio(page).copyUncommitted()) {
+            if (m.folio(page).copyUncommitted()) { // there is a destination already, and it must be used
                 return Objects.equals(m.folio(page).destination(), to) ? null : COPIED;
             }
             return Folios.canAllocate(m, to, m.folio(page).order(), TagStorageUse.needsTaggableDestination(m, page));
@@ -138,8 +141,11 @@ public final class Migrate {
     public record Move(Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = uncommitted(m, page); // awaitsCopy: the destination is allocated, but still empty
-            return rejection == null && m.folio(page).awaitsCopy() ? NOT_COPIED : rejection;
+            Rejection rejection = uncommitted(m, page);
+            if (rejection != null) {
+                return rejection;
+            }
+            return m.folio(page).awaitsCopy() ? NOT_COPIED : null; // the destination is allocated, but still empty
         }
 
         @Override
@@ -153,7 +159,7 @@ public final class Migrate {
             Folio source = folio.withDirty(false).withSlot(null).withTo(new Destination(to, /* moved= */ true));
             return Outcome.ok(m.withFolio(to, destination)
                     .withFolio(page, source)
-                    .withFile(m.file().replaced(page, to))); // the same in the page cache, for a shmem page
+                    .withFile(m.file().replaced(page, to))); // a shmem page is replaced in the page cache too
         }
     }
 

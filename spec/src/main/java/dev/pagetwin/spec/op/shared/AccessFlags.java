@@ -13,14 +13,17 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * Sets and clears the access flag of PTEs. Hardware may set the flag in any PTE of a contpte block, whichever page was
- * accessed. So once one PTE of a folio is young, the model no longer claims that the others are old: their age becomes
- * {@code UNKNOWN}. In one address space, either all PTEs of a folio are {@code OLD}, or none is.
+ * Sets and clears the access flag of PTEs. A PTE's age is {@code YOUNG} if the flag is set, {@code OLD} if it is clear,
+ * and {@code UNKNOWN} if the model allows either. States are immutable, so each change returns the next state.
+ *
+ * <p>Hardware may set the flag in any PTE of a contpte block, whichever page was accessed. So once one PTE of a folio
+ * is young, the folio's old PTEs become {@code UNKNOWN}. As a result, in one address space either all PTEs of a folio
+ * are {@code OLD}, or none is.
  */
 public final class AccessFlags {
     private AccessFlags() {}
 
-    /** The present PTEs of the page's folio, in order. */
+    /** The addresses at which the process maps any page of this page's folio, in ascending order. */
     public static List<Va> ptesOfFolio(Machine m, MmId mm, Pfn page) {
         Mm space = m.mm(mm);
         Pfn head = m.head(page);
@@ -30,25 +33,28 @@ public final class AccessFlags {
                 .toList();
     }
 
-    /** Unless this PTE is old, makes the access flag of the folio's old PTEs unknown. */
+    /** If the PTE at {@code va} is young or unknown, changes the old PTEs of the same folio to unknown. */
     public static Machine makeOldPtesUnknown(Machine m, MmId mm, Va va) {
         Pte.Present entry = m.mm(mm).presentAt(va);
-        boolean mixedAges =
-                entry.age() != OLD && m.mm(mm).ptes().any(pte -> pte instanceof Pte.Present p && p.age() == OLD);
-        if (!mixedAges) {
+        if (entry.age() == OLD) {
+            return m;
+        }
+        // A shortcut: if the process has no old PTE at all, the folio's PTEs need not be looked up.
+        boolean hasOldPte = m.mm(mm).ptes().any(pte -> pte instanceof Pte.Present p && p.age() == OLD);
+        if (!hasOldPte) {
             return m;
         }
         Machine out = m;
         for (Va other : ptesOfFolio(m, mm, entry.page())) {
-            Pte.Present old = m.mm(mm).presentAt(other);
-            if (old.age() == OLD) {
-                out = out.withPte(mm, other, old.withAge(UNKNOWN));
+            Pte.Present otherPte = m.mm(mm).presentAt(other);
+            if (otherPte.age() == OLD) {
+                out = out.withPte(mm, other, otherPte.withAge(UNKNOWN));
             }
         }
         return out;
     }
 
-    /** Marks the PTE or PMD mapping young. */
+    /** Marks the PTE at {@code va} young. A PMD mapping is stored as one PTE for each page, and all are marked. */
     public static Machine markYoung(Machine m, MmId mm, Va va) {
         Machine out = m;
         for (Va address : m.mm(mm).pagesAt(va)) {

@@ -22,16 +22,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * saving tags. A state is immutable, so a method with an effect returns the next state. A method that returns a
  * {@link Rejection} is a precondition, and returns null if it holds.
  *
- * <p>The state {@code m} stores no reference counts. They are computed from the PTEs, pins and locks that it has. The
- * <em>profile</em> is the kernel's configuration, and the <em>tag store</em> holds the saved tags of each swap slot.
+ * <p>The state {@code m} stores no reference counts, but computes them from its PTEs, pins and locks. Its
+ * <em>profile</em> is the kernel's configuration, and its <em>tag store</em> holds the saved tags of each swap slot.
  */
 public final class Folios {
     private Folios() {}
 
     /** The folio's mappings, counting a PMD mapping once ({@code folio_mapcount}). */
     public static int mappings(Machine m, Pfn page) {
-        // mappingsOfFolio counts a PMD mapping once for each page. mappingsWithoutRef counts its tail pages.
-        return m.mappingsOfFolio(page) - m.mappingsWithoutRef(page);
+        int countingEachPage = m.mappingsOfFolio(page);
+        int tailPagesOfPmdMappings = m.mappingsWithoutRef(page);
+        return countingEachPage - tailPagesOfPmdMappings;
     }
 
     /** How many pins the folio's pages have. */
@@ -130,13 +131,15 @@ public final class Folios {
         return null;
     }
 
-    /** Whether a swap device of higher priority than this slot's has room ({@code get_swap_pages}). */
+    /**
+     * Whether a swap device of higher priority than this slot's device has room for a folio of this order
+     * ({@code get_swap_pages}).
+     */
     static boolean higherPriorityHasRoom(Machine m, SlotId slot, int order) {
         SlotId firstOfDevice = m.bounds().slotsOf(m.bounds().swapDeviceOf(slot)).get(0);
-        // Slots are numbered in the order of their devices' priority, highest first.
-        for (SlotId before : m.bounds().slotIds().subList(0, firstOfDevice.index())) {
-            // canAllocate returns null if the slots are free.
-            if (m.deviceStateOf(before) == SwapDeviceState.ON && canAllocate(m, before, order) == null) {
+        // Slots are numbered by their devices' priority, highest first. So try all slots below this device's first.
+        for (SlotId candidate : m.bounds().slotIds().subList(0, firstOfDevice.index())) {
+            if (m.deviceStateOf(candidate) == SwapDeviceState.ON && canAllocate(m, candidate, order) == null) {
                 return true;
             }
         }
@@ -165,9 +168,10 @@ public final class Folios {
     /** Copies each page of a folio to another folio of the same size. */
     public static Machine copyPages(Machine m, Pfn from, Pfn to) {
         Machine out = m;
-        int i = 0;
+        int indexInFolio = 0;
         for (Pfn page : m.pagesOf(from)) {
-            out = out.withPage(m.head(to).plus(i++), m.page(page));
+            out = out.withPage(m.head(to).plus(indexInFolio), m.page(page));
+            indexInFolio++;
         }
         return out;
     }
@@ -179,11 +183,13 @@ public final class Folios {
 
     /** Like {@link #removeFromSwapCache}, but the folio survives while it has references. */
     public static Machine removeFromSwapCacheAndPut(Machine m, Pfn page) {
-        return Release.put(withDataInSlots(m.withFolio(page, m.folio(page).withSlot(null)), m, page), page);
+        Machine uncached = m.withFolio(page, m.folio(page).withSlot(null));
+        return Release.put(withDataInSlots(uncached, m, page), page);
     }
 
     /**
-     * Gives the folio's data to its slots, and frees the slots to which no swap entry refers.
+     * Copies the folio's data to its slots, and frees the slots to which no swap entry refers. While a folio is in the
+     * swap cache, the model keeps the data only in the folio. So the slots get it only now, and not at writeback.
      *
      * @param after the state in which the folio has left the swap cache
      * @param before the state in which it still has its data and slots
@@ -199,7 +205,7 @@ public final class Folios {
         return Release.putSwapFolio(out, slot(before, pages.get(0)), pages.size()); // frees the unused slots
     }
 
-    /** Whether the page has tags, and the profile saves tags at this point of swap-out: at unmap or at writeback. */
+    /** Whether the page has tags, and the profile saves tags at {@code site}, which is either unmap or writeback. */
     public static boolean savesTagsAt(Machine m, SaveAt site, Pfn page) {
         return m.bounds().profile().save() == site && m.page(page).tagged();
     }

@@ -15,12 +15,12 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Preconditions that several operations share. Each method returns null if its precondition holds in the state
- * {@code m}, and otherwise the reason for rejecting the step. That is so even where the name sounds like a boolean. The
- * comment of each method says what must be true. The last three methods are plain helpers instead.
+ * Preconditions that several operations of the model share. Each method's comment says what must be true in the state
+ * {@code m}. The method returns null if it is true, and otherwise the reason for rejecting the operation. Only the last
+ * three methods are not preconditions.
  *
- * <p>The caller of a step chooses the frame or slot that an allocation returns, so the guards check that the choice is
- * possible. Addresses and lengths are in pages, and a folio of order {@code n} has {@code 1 << n} pages.
+ * <p>An operation that allocates a frame or a swap slot gets it as an argument, so the preconditions check that the
+ * kernel could have chosen it. Addresses and lengths are in pages.
  */
 public final class Guards {
     private Guards() {}
@@ -73,7 +73,7 @@ public final class Guards {
         return canBeginRangeCall(m, mm, va, /* len= */ 1);
     }
 
-    /** A fault or advice begins on a page of a private VMA. */
+    /** A fault or madvise begins on a page of a private VMA. */
     public static @Nullable Rejection canBeginPrivateFault(Machine m, MmId mm, Va va) {
         Rejection rejection = canBeginFault(m, mm, va);
         if (rejection != null) {
@@ -91,24 +91,27 @@ public final class Guards {
         return Folios.canAllocate(m, page, /* order= */ 0, tagged);
     }
 
-    /** Like {@link #canAllocSlots} for one slot. A null slot stands for a search that finds no free slot. */
+    /** Like {@link #canAllocSlots}, for one slot. */
     public static @Nullable Rejection canAllocSlot(Machine m, @Nullable SlotId slot) {
         return canAllocSlots(m, slot, /* order= */ 0);
     }
 
-    /** The slots for a folio of this order are free, on the enabled device of highest priority that has room. */
+    /**
+     * The slots for a folio of this order are free, from {@code slot} on. Their device is enabled, and no device of
+     * higher priority has room. A null slot stands for a failed allocation, and is accepted if any device is enabled.
+     */
     public static @Nullable Rejection canAllocSlots(Machine m, @Nullable SlotId slot, int order) {
-        // A null slot stands for an allocation that fails. Even that is tried only if some device is on.
-        boolean isSwapOn = slot == null
-                ? m.devices().any(state -> state == SwapDeviceState.ON)
-                : m.deviceStateOf(slot) == SwapDeviceState.ON;
-        Rejection rejection = isSwapOn ? Folios.canAllocate(m, slot, order) : Rejection.SWAP_NOT_ON;
+        if (slot == null) {
+            return m.devices().any(state -> state == SwapDeviceState.ON) ? null : Rejection.SWAP_NOT_ON;
+        }
+        if (m.deviceStateOf(slot) != SwapDeviceState.ON) {
+            return Rejection.SWAP_NOT_ON;
+        }
+        Rejection rejection = Folios.canAllocate(m, slot, order);
         if (rejection != null) {
             return rejection;
         }
-        return slot != null && Folios.higherPriorityHasRoom(m, slot, order)
-                ? Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM
-                : null;
+        return Folios.higherPriorityHasRoom(m, slot, order) ? Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM : null;
     }
 
     /** The page is in the swap cache, unlocked and not under writeback. */
@@ -176,7 +179,7 @@ public final class Guards {
         return m.pteLocked(mm, va) ? Rejection.PTE_LOCKED : null;
     }
 
-    /** The swap cache has a page, which is unlocked and not under writeback. A null page means that it has none. */
+    /** A swap cache lookup has found a page (null if not), and the page is unlocked and not under writeback. */
     public static @Nullable Rejection canLockCachedPage(Machine m, @Nullable Pfn page) {
         if (page == null) {
             return Rejection.NOT_CACHED;
@@ -209,7 +212,7 @@ public final class Guards {
     }
 
     /**
-     * A value that the step's guard has shown to exist.
+     * Returns the value as non-null. For values that an operation's preconditions have already shown to exist.
      *
      * @throws IllegalStateException if the value is null
      */

@@ -16,22 +16,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Installs and removes present PTEs, with the effects on tags and on {@code PageAnonExclusive}. Each method with an
- * effect returns the next state. A PTE <em>exposes</em> tags if it is tagged and accessible. It may do so only once its
- * page has tag storage and valid tags. Without storage it is installed as {@code PROT_NONE}, and the next fault
- * reserves the storage (a <em>fault-on-access</em> PTE).
+ * effect returns the next state. A method that returns a {@code Rejection} checks preconditions, and returns null if
+ * they hold.
+ *
+ * <p>A PTE <em>exposes</em> its page's tags if it is tagged and accessible. The page must first have valid tags, and
+ * <em>tag storage</em>: the RAM that holds the tags, which some kernels reserve only on demand. If the page has no tag
+ * storage yet, the PTE is installed as {@code PROT_NONE}, so that the next access faults and reserves the storage.
  */
 public final class Mapping {
     private Mapping() {}
 
     /**
      * {@code set_pte_at}: zeroes the tags of an untagged page before a PTE exposes them. If the page has no tag
-     * storage, installs a fault-on-access PTE instead.
+     * storage, installs the PTE as {@code PROT_NONE} instead.
      */
     public static Machine setPte(Machine m, MmId mm, Va va, Pte.Present entry) {
-        // The new PTE may join a contpte block, whose PTEs share one access flag. So the folio's old PTEs are no longer
-        // certain to be old, and makeOldPtesUnknown records that.
+        // The new PTE may join a contpte block, whose PTEs share one access flag. So a PTE of the folio that was old
+        // may now appear young. makeOldPtesUnknown allows for that.
         if (entry.exposesTags() && !m.hasStorage(entry.page())) {
-            return AccessFlags.makeOldPtesUnknown(m.withPte(mm, va, entry.waiting()), mm, va);
+            Pte.Present protNone = entry.waiting();
+            return AccessFlags.makeOldPtesUnknown(m.withPte(mm, va, protNone), mm, va);
         }
         Page page = m.page(entry.page());
         boolean needsZeroTags = entry.exposesTags() && !page.tagged();
@@ -59,8 +63,8 @@ public final class Mapping {
     }
 
     /**
-     * The effect of an unmap that clears the PTE, fails, and puts the PTE back. The folio gets the dirty bit. Putting
-     * it back may fold a contpte block again, which spreads the access flag over the folio.
+     * The effect of an unmap that clears the PTE, fails, and puts the PTE back. The PTE's dirty bit is copied to the
+     * folio. The restored PTE may complete a contpte block again, so old PTEs of the folio may now appear young.
      */
     public static Machine clearAndRestore(Machine m, MmId mm, Va va) {
         Pte.Present entry = m.mm(mm).presentAt(va);
@@ -74,17 +78,20 @@ public final class Mapping {
         return m.page(page).exclusive() && Folios.pins(m, page) > 0;
     }
 
-    /** The read-only PTE that swapoff and swap-in install; {@code WritableSwapIn} can make it writable. */
+    /** The read-only PTE that swapoff and swap-in install. A separate operation can make it writable afterwards. */
     public static Pte.Present swapInPte(Vma vma, Pfn page) {
         return new Pte.Present(page, vma.prot().min(Prot.RO), vma.mte(), /* dirty= */ false);
     }
 
-    /** The PTE that replaces a migration entry; in a private VMA it is writable only if the old PTE was. */
+    /**
+     * The PTE that replaces a migration entry. In a shared VMA it has the VMA's permissions. In a private VMA it is
+     * writable only if the PTE before the migration was writable too.
+     */
     public static Pte.Present pteAfterMigration(Vma vma, Pfn page, Pte.Migration entry) {
         return new Pte.Present(page, vma.pteProt(entry.writable() ? Prot.RW : Prot.RO), vma.mte(), entry.dirty());
     }
 
-    /** Rejects if {@code set_pte_at} would wait for another task to initialise the page's tags. */
+    /** Returns {@code TAGS_LOCKED} if {@code set_pte_at} would wait for another task to initialise the page's tags. */
     public static @Nullable Rejection waitsForTags(Machine m, Pte.Present entry) {
         boolean waits = entry.exposesTags() && m.page(entry.page()).tagState() == TagState.LOCKED;
         return waits ? Rejection.TAGS_LOCKED : null;
@@ -101,13 +108,13 @@ public final class Mapping {
         if (exclusive) {
             restored = restored.withExclusive(page, true);
         }
-        return Release.swapFree(
-                setPte(restored, mm, va, swapInPte(m.mm(mm).vmas().at(va), page)), slot);
+        Machine mapped = setPte(restored, mm, va, swapInPte(m.mm(mm).vmas().at(va), page));
+        return Release.swapFree(mapped, slot);
     }
 
     /**
-     * Restores saved tags. In a swap cache folio, each page gets the tags of its own slot. If the read has bypassed the
-     * swap cache, only the given page is restored, from the given slot.
+     * Restores saved tags. If the folio is in the swap cache, each of its pages gets the tags of its own slot.
+     * Otherwise the swap-in has bypassed the swap cache, and only {@code page} is restored, from {@code slot}.
      */
     private static Machine restoreFolio(Machine m, Pfn page, SlotId slot) {
         if (!m.folio(page).cached()) {
@@ -144,13 +151,15 @@ public final class Mapping {
         if (!m.mm(mm).vmas().has(va)) {
             return Rejection.NOT_MAPPED;
         }
-        if (m.folio(entry.page()).copyUncommitted()) {
+        if (m.folio(entry.page()).copyUncommitted()) { // the migration has yet to switch to its destination or give up
             return Rejection.NOT_MOVED;
         }
         return waitsForTags(m, pteAfterMigration(m, mm, va, entry));
     }
 
-    /** The PTE that a migration entry becomes. */
+    /**
+     * The PTE that a migration entry becomes. It maps the new page if the migration has succeeded, else the old one.
+     */
     public static Pte.Present pteAfterMigration(Machine m, MmId mm, Va va, Pte.Migration entry) {
         return pteAfterMigration(m.mm(mm).vmas().at(va), m.migrationTarget(entry.page()), entry);
     }

@@ -12,14 +12,16 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds, splits and replaces PMD mappings. The state stores a PMD mapping as one PTE for each page, plus a
- * <em>leaf</em> that marks the first address. So a split only has to remove the leaf.
+ * Finds, splits and replaces PMD mappings. The model stores a PMD mapping as one PTE for each page, plus a marker at
+ * the first address, called a <em>leaf</em>. So a split only has to remove the leaf. {@code pagesAt(va)} lists the
+ * addresses of the PMD mapping that covers {@code va}, or just {@code va} if there is none. States are immutable, so
+ * each change returns the next state.
  */
 public final class PmdMappings {
 
     private PmdMappings() {}
 
-    /** A PMD mapping begins at the address. */
+    /** Requires that a PMD mapping begins at the address. Returns null if so, and otherwise the reason why not. */
     public static @Nullable Rejection startsAt(Machine m, MmId mm, Va va) {
         if (!m.alive(mm)) {
             return NO_SUCH_MM;
@@ -40,13 +42,19 @@ public final class PmdMappings {
                 : out;
     }
 
-    /** Makes the PMD mapping at the address, if any, a row of PTEs, for a step that removes it whole. */
+    /**
+     * Turns the PMD mapping at the address, if any, into PTEs by removing its leaf. Unlike {@link #split}, this does
+     * not dirty the folio. That suits a caller that is about to unmap all the pages.
+     */
     public static Machine asPtes(Machine m, MmId mm, Va va) {
         Va first = m.mm(mm).leafOf(va);
         return first == null ? m : m.withMm(mm, m.mm(mm).withoutLeaf(first));
     }
 
-    /** A PMD mapping that reaches over an end of the range is split ({@code vma_adjust_trans_huge}). */
+    /**
+     * Splits each PMD mapping that lies partly inside and partly outside the range from {@code first} to {@code last}
+     * ({@code vma_adjust_trans_huge}).
+     */
     public static Machine splitAcross(Machine m, MmId mm, Va first, Va last) {
         if (m.mm(mm).leaves().isEmpty()) {
             return m;
@@ -62,7 +70,7 @@ public final class PmdMappings {
         return out;
     }
 
-    /** A PMD mapping at an end of the range is split if its pages are not of one VMA any more. */
+    /** Splits the PMD mappings at {@code first} and at {@code last}, each only if it now spans more than one VMA. */
     public static Machine splitAtVmaBoundary(Machine m, MmId mm, Va first, Va last) {
         if (m.mm(mm).leaves().isEmpty()) {
             return m;
@@ -91,8 +99,8 @@ public final class PmdMappings {
         Machine out = m;
         for (Va address : m.mm(mm).pagesAt(va)) {
             Pte.Present entry = m.mm(mm).presentAt(address);
-            out = Mapping.replace(
-                    out, mm, address, entry.migrating(m.page(entry.page()).exclusive()));
+            boolean exclusive = m.page(entry.page()).exclusive();
+            out = Mapping.replace(out, mm, address, entry.migrating(exclusive));
         }
         return out;
     }

@@ -25,11 +25,11 @@ public final class PteBatch {
     private PteBatch() {}
 
     /**
-     * Returns the longest batch that starts at {@code from} and ends by {@code last}. The PTEs of a batch may differ in
-     * their young and dirty bits.
+     * Returns the longest batch that starts at {@code from} and ends at or before {@code last}. The PTEs of a batch may
+     * differ in their young and dirty bits.
      *
      * @param from the first address; the batch is empty if this is null, or has no present PTE
-     * @param write whether the write bit must match too ({@code FPB_RESPECT_WRITE}), so that no PTE can gain it
+     * @param write whether the PTEs must also agree in their write bit ({@code FPB_RESPECT_WRITE})
      * @param wanted the batch ends before the first page that fails this test
      */
     public static List<Va> matching(
@@ -40,6 +40,7 @@ public final class PteBatch {
         if (from == null || first == null) {
             return batch;
         }
+        Pte.Present bitsOfFirst = comparableBits(first, write);
         for (int i = from.index(); i <= last.index(); i++) {
             Va va = Va.of(i);
             Pte.Present entry = space.present(va);
@@ -48,8 +49,7 @@ public final class PteBatch {
             boolean matches = entry != null
                     && !space.pmdMapped(va)
                     && page.index() < m.bounds().pages()
-                    && comparableBits(entry, write)
-                            .equals(comparableBits(first, write).withPage(page))
+                    && comparableBits(entry, write).equals(bitsOfFirst.withPage(page))
                     && m.head(page).equals(m.head(first.page()))
                     && Objects.equals(space.vmas().get(va), space.vmas().get(from));
             if (!matches || !wanted.test(page)) {
@@ -61,13 +61,13 @@ public final class PteBatch {
     }
 
     /**
-     * The PTE with fixed values for the bits that may differ in a batch: young, dirty and, unless {@code write}, the
-     * write bit.
+     * Normalises a PTE, so that {@code equals} ignores the bits that may differ within a batch. Those are the young and
+     * dirty bits, and also the write bit unless {@code compareWriteBit} is set.
      */
-    private static Pte.Present comparableBits(Pte.Present entry, boolean write) {
-        return write || !entry.prot().writable()
-                ? entry.unmarked()
-                : entry.unmarked().withProt(Prot.RO);
+    private static Pte.Present comparableBits(Pte.Present entry, boolean compareWriteBit) {
+        Pte.Present youngAndClean = entry.unmarked();
+        boolean dropsWriteBit = !compareWriteBit && entry.prot().writable();
+        return dropsWriteBit ? youngAndClean.withProt(Prot.RO) : youngAndClean;
     }
 
     /** Makes all PTEs of the batch young if one is young, and all dirty if one is dirty. */
@@ -98,8 +98,11 @@ public final class PteBatch {
     }
 
     /**
-     * Spreads the young and dirty bits over the batch, and then takes a step once for each PTE. The step must handle
-     * the next PTE of the call in progress.
+     * Handles a batch within a system call such as munmap or mprotect. First calls {@link #gatherYoungAndDirty}, and
+     * then runs {@code singleStep} once for each PTE.
+     *
+     * @param singleStep an operation that handles the system call's next PTE. It needs no address, because the state
+     *     records how far the system call has come
      */
     public static Outcome applyToEach(Machine m, MmId mm, List<Va> batch, Op singleStep) {
         Machine out = gatherYoungAndDirty(m, mm, batch);
@@ -110,11 +113,14 @@ public final class PteBatch {
     }
 
     /**
-     * Returns the addresses of a large folio that is mapped whole, starting at {@code va}, by PTEs or by a PMD (a
-     * leaf). Returns an empty list if there is no such folio. For {@code write} see {@link #matching}.
+     * Returns the addresses of a large folio that is mapped whole, starting at {@code va}, by a PMD or by one batch of
+     * PTEs. Returns an empty list if there is no such folio.
+     *
+     * @param write whether the PTEs must also agree in their write bit
      */
     public static List<Va> wholeFolio(Machine m, MmId mm, Va va, boolean write) {
-        if (m.mm(mm).leaves().has(va)) {
+        boolean pmdStartsHere = m.mm(mm).leaves().has(va);
+        if (pmdStartsHere) {
             return m.mm(mm).present(va) == null ? List.of() : m.mm(mm).pagesAt(va);
         }
         List<Va> batch = matching(m, mm, va, Guards.last(m.bounds()), write, page -> true);

@@ -8,8 +8,9 @@ import dev.pagetwin.spec.state.SlotId;
 import java.util.stream.IntStream;
 
 /**
- * Frees pages and swap slots after their last user. The state stores no counters: references and swap counts are
- * derived from the PTEs and calls. So a caller first removes its PTE or reference, and then calls one of these methods.
+ * Frees pages and swap slots once their last user is gone. The model stores no counters: it computes reference counts
+ * and swap counts from the PTEs and the system calls in progress. So a caller first removes its PTE or reference, and
+ * then calls one of these methods. The state {@code m} is immutable, and each change returns the next state.
  */
 public final class Release {
     private Release() {}
@@ -20,23 +21,29 @@ public final class Release {
     }
 
     /**
-     * {@code swap_free}: frees an unreferenced slot, and invalidates its saved tags. The slot goes to the swap slot
-     * cache unless that is disabled or swapoff is running.
+     * {@code swap_free}: frees the slot if nothing refers to it, and invalidates its saved tags. The slot goes to the
+     * swap slot cache, unless that cache is disabled or swapoff is running.
      */
     public static Machine swapFree(Machine m, SlotId slot) {
-        return swapFree(m, slot, !m.bounds().profile().slotCache() || m.swapoffRunning());
+        boolean skipsSlotCache = !m.bounds().profile().slotCache() || m.swapoffRunning();
+        return swapFree(m, slot, skipsSlotCache);
     }
 
     private static Machine swapFree(Machine m, SlotId slot, boolean skipsSlotCache) {
+        // A slot stays in use for a swap entry, a swap cache page, or a fault that bypasses the swap cache to read it.
         if (m.users(slot) > 0 || m.cachedAt(slot) != null || m.claimed(slot)) {
             return m;
         }
-        // Linux invalidates only when the slot leaves the swap slot cache. Nothing may read the tags until then.
+        // Linux invalidates the tags later, when the slot leaves the swap slot cache. The model can do so now, because
+        // nothing may read them in between.
         Machine out = m.withTagStore(m.tagStore().invalidate(slot));
         return out.withSlot(slot, skipsSlotCache ? Slot.FREE : Slot.IN_SLOT_CACHE);
     }
 
-    /** {@code put_swap_folio}: a large folio's slots skip the swap slot cache if all are unreferenced. */
+    /**
+     * {@code put_swap_folio}: frees the unused slots of a folio that has left the swap cache. If the folio is large and
+     * no swap entry refers to any of its slots, the slots skip the swap slot cache.
+     */
     static Machine putSwapFolio(Machine m, SlotId first, int pages) {
         boolean freesWholeFolio = pages > 1 && IntStream.range(0, pages).allMatch(i -> m.users(first.plus(i)) == 0);
         Machine out = m;
@@ -48,14 +55,20 @@ public final class Release {
         return out;
     }
 
-    /** Whether {@code folio_free_swap} succeeds: cached, unlocked, not being written, no user of any slot left. */
+    /**
+     * Whether {@code folio_free_swap} succeeds. The folio must be in the swap cache, unlocked and not under writeback,
+     * and no swap entry may refer to any of its slots.
+     */
     public static boolean canFreeSwap(Machine m, Pfn page) {
         Folio folio = m.folio(page);
         SlotId slot = folio.slot();
         return slot != null && !folio.locked() && !folio.writeback() && Folios.swapCount(m, page) == 0;
     }
 
-    /** {@code delete_from_swap_cache} of a folio whose content stays in memory only, which makes it dirty. */
+    /**
+     * {@code delete_from_swap_cache}: takes the folio out of the swap cache, if it is there. The folio becomes dirty,
+     * because it no longer has a copy in swap.
+     */
     public static Machine deleteFromSwapCache(Machine m, Pfn page) {
         Folio folio = m.folio(page);
         SlotId slot = folio.slot();
@@ -67,12 +80,13 @@ public final class Release {
     }
 
     /**
-     * Releases a page after an unmap: {@code free_swap_cache}, then drops the reference. The model clears
-     * {@code PageAnonExclusive} with the last mapping; the kernel leaves it until the page is freed.
+     * Releases a page after an unmap. If the folio has no mapping left, tries to take it out of the swap cache
+     * ({@code free_swap_cache}). Then frees it if nothing refers to it. The model clears {@code PageAnonExclusive} when
+     * the page loses its last mapping, whereas Linux leaves the flag until the page is freed.
      */
     public static Machine putAfterUnmap(Machine m, Pfn page) {
         Machine out = m.mappings(page) > 0 ? m : m.withExclusive(page, false);
-        boolean unreachable = Folios.mappings(out, page) == 0 && canFreeSwap(out, page);
-        return put(unreachable ? deleteFromSwapCache(out, page) : out, page);
+        boolean leavesSwapCache = Folios.mappings(out, page) == 0 && canFreeSwap(out, page);
+        return put(leavesSwapCache ? deleteFromSwapCache(out, page) : out, page);
     }
 }

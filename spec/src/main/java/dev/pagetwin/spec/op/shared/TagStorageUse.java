@@ -8,33 +8,43 @@ import dev.pagetwin.spec.state.Pte;
 import java.util.Objects;
 
 /**
- * Helpers for dynamic tag storage in page allocation and PTE installation. The tags of a page live in a fixed
- * <em>block</em> of memory, which may hold ordinary data until it is reserved for tags. If {@code m.managed()} is
- * false, every page always has its tag storage.
+ * Helpers for page allocation and PTE installation under dynamic tag storage. <em>Tag storage</em> is the RAM that
+ * holds memory tags. Each page's tags have a fixed place in it, in one <em>block</em>. With dynamic tag storage
+ * ({@code m.managed()}), a block may hold ordinary data until a page reserves it for tags. Otherwise every page always
+ * has its tag storage.
+ *
+ * <p>A PTE <em>exposes</em> its page's tags if it is tagged and accessible.
  */
 public final class TagStorageUse {
     private TagStorageUse() {}
 
     /**
-     * {@code alloc_pages}: allocates a folio. A tagged one also gets tag storage if that needs no waiting: none of its
-     * blocks holds data or is being reserved.
+     * {@code alloc_pages}: allocates a folio. If it is to be {@code tagged}, also reserves its tag storage, provided
+     * that this needs no waiting.
      */
     public static Machine allocateFolio(Machine m, Pfn page, Folio folio, boolean tagged) {
         Machine out = m.withFolio(page, folio);
         return tagged && m.managed() && canReserveNow(out, page) ? out.withStorage(page) : out;
     }
 
+    /** Whether the folio's blocks can be reserved without waiting. */
     private static boolean canReserveNow(Machine m, Pfn page) {
-        return m.bounds().profile().claim() != Claim.ALWAYS
-                && m.blocks(page).stream()
-                        .allMatch(block -> holdsTags(m, block) || (!m.claimed(block) && m.empty(block)));
+        // If all tag storage is set aside at boot, there is nothing to reserve.
+        boolean isSetAsideAtBoot = m.bounds().profile().claim() == Claim.ALWAYS;
+        return !isSetAsideAtBoot && m.blocks(page).stream().allMatch(block -> isReadyForTags(m, block));
     }
 
-    private static boolean holdsTags(Machine m, Pfn block) {
-        return !m.users(block).isEmpty();
+    /** Whether the block holds tags already, or else holds no data and is not being reserved by another task. */
+    private static boolean isReadyForTags(Machine m, Pfn block) {
+        boolean holdsTags = !m.users(block).isEmpty();
+        return holdsTags || (!m.claimed(block) && m.empty(block));
     }
 
-    /** The PTE to install: fault-on-access if it would expose tags of a page without tag storage. */
+    /**
+     * The PTE to install in place of {@code entry}. If {@code entry} would expose the tags of a page without tag
+     * storage, the result is {@code PROT_NONE}, so that the next access faults and reserves the storage. Otherwise it
+     * is {@code entry} itself.
+     */
     public static Pte.Present withStorageCheck(Machine m, Pte.Present entry) {
         return entry.exposesTags() && !m.hasStorage(entry.page()) ? entry.waiting() : entry;
     }
@@ -47,8 +57,9 @@ public final class TagStorageUse {
     }
 
     /**
-     * Whether the migration destination must be taggable: the folio has tags or tag storage, or belongs to a
-     * tagged VMA. Without the last case a page could migrate between untaggable frames forever.
+     * Whether the folio must migrate to frames that can have tags. Under dynamic tag storage, not all frames can. The
+     * folio needs such frames if it has tags, has reserved tag storage, or belongs to a tagged VMA. Without the last
+     * rule, a page that is migrated in order to get tags could move from one untaggable frame to another forever.
      */
     public static boolean needsTaggableDestination(Machine m, Pfn page) {
         return m.managed()

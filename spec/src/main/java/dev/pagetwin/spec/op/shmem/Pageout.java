@@ -30,14 +30,13 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps by which reclaim takes a shmem page ({@code shrink_folio_list}): unmap it, and then move it from the page
- * cache to the swap cache, where {@link Reclaim} takes over. A page that was never written may be dropped instead.
+ * The steps by which reclaim evicts a shmem page ({@code shrink_folio_list}): isolate it, unmap it, and move it from
+ * the page cache to the swap cache. From there on, the steps of {@link Reclaim} apply. A page that was never modified
+ * may be dropped instead.
  *
- * <p>In each step, {@code guard} returns null if it can be taken in state {@code m}, and {@code step} returns the
- * result and the next state. States are immutable, and {@code m.file()} is the model's one shmem file. A
- * <em>design</em> is the mechanism that saves the memory tags. The argument {@code tagalloc} makes its allocations fail
- * on purpose. {@code ends = WORK} marks a step that may complete the reclaim of the page; the progress check, which
- * tests that work in progress can finish, follows such steps.
+ * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
+ * reject it. {@code step} returns the result and the next state. States are immutable, and {@code m.file()} is the
+ * model's one shmem file. {@code ends = WORK} marks a step that may complete the reclaim of the page.
  */
 public final class Pageout {
     private Pageout() {}
@@ -93,8 +92,8 @@ public final class Pageout {
      * shmem tags are saved here, which may fail with ENOMEM. A pinned page is never written. Locks: folio lock.
      *
      * @param slot the slot to use, or null if none is found
-     * @param tagalloc the failing allocations, if the design saves tags in this step. Linux makes one allocation here,
-     *     for the buffer that holds the page's tags
+     * @param tagalloc which allocations of this step are made to fail, if any. The step allocates only if the kernel is
+     *     configured to save tags at unmap, not at writeback. Linux then allocates one buffer, for the page's tags
      */
     @Operation(kernel = "shmem_writepage", text = "shmem page {page} goes to slot {slot}")
     public record Writepage(Pfn page, @Nullable SlotId slot, Alloc tagalloc) implements Op, SavesTags {
@@ -124,8 +123,8 @@ public final class Pageout {
         @Override
         public Outcome step(Machine m) {
             Offset off = m.file().offsetOf(page);
-            // ENOSPC means that no swap slot was found. The test of off is only for the nullness checker: a page under
-            // pageout is always in the file, because punching a hole needs the folio lock.
+            // A null slot means that no swap slot was found. The test of off is only for the nullness checker: the page
+            // is locked, and punching a hole needs that lock, so the page is still in the file.
             if (slot == null || off == null) {
                 return Outcome.failed(Errno.ENOSPC, Folios.unlock(m, page));
             }
@@ -159,13 +158,13 @@ public final class Pageout {
 
         @Override
         public Outcome step(Machine m) {
-            // kept(): the references of the page cache and of isolation. Any other reference is an extra one.
+            // kept() counts the references of the page cache and of LRU isolation. Any other reference is an extra one.
             if (m.references(page) > m.kept(page)) {
                 return Outcome.failed(Errno.EBUSY, Folios.unlock(m, page));
             }
-            Offset off = Guards.guaranteed(m.file().offsetOf(page)); // a page under pageout is in the file
-            return Outcome.ok(
-                    Release.put(Folios.unlock(m, page).withFile(m.file().without(off)), page));
+            Offset off = Guards.guaranteed(m.file().offsetOf(page)); // the locked page is still in the file
+            Machine removed = Folios.unlock(m, page).withFile(m.file().without(off));
+            return Outcome.ok(Release.put(removed, page));
         }
     }
 
