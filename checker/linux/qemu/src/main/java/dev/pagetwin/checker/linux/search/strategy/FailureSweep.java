@@ -15,15 +15,19 @@ import dev.pagetwin.checker.linux.search.tester.TransitionTester;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 
 /**
- * The job of {@link FaultInjection}: it makes one call many times from the same snapshot, each time with another
- * failure. There are two kinds of sweep:
+ * Tests the error paths of one call. This job makes the call many times from the same VM snapshot, and injects a
+ * different failure each time. {@link FaultInjection} creates these jobs. There are two kinds of sweep:
  *
  * <ul>
- *   <li>If the move has {@link Arg#KILL}, the process is killed at a few random moments of the call.
+ *   <li>If the call has the argument {@link Arg#KILL}, its process is killed at a few random moments of the call.
  *   <li>Otherwise the call's first allocation or swap I/O fails ({@code fail-nth=1}), then its second, and so on, until
- *       the call has nothing left to fail. A sweep that reaches its limit before that counts as {@link Counter#CAPPED}.
- *       A later sweep can continue it, since the count starts after the move's own {@link Arg#FAIL_NTH}.
+ *       the call has nothing left to fail. If the sweep must stop earlier, it counts as {@link Counter#CAPPED}. A later
+ *       sweep can continue it: given a call with {@code fail-nth=24}, it starts at 25.
  * </ul>
+ *
+ * @param from the state of memory before the call
+ * @param move the call, with its pages given relative to the folio under test
+ * @param checks what to check after each run of the call
  */
 record FailureSweep(State from, Move move, long randomSeed, TransitionChecks checks) implements Job {
     /** The most failures that one sweep injects. A call with more allocations is usually in a loop over its pages. */
@@ -32,13 +36,14 @@ record FailureSweep(State from, Move move, long randomSeed, TransitionChecks che
     /** At how many random moments of the call one sweep kills the process. */
     private static final int KILLS_PER_SWEEP = 4;
 
-    /** The most steps of the search's budget that a sweep of failures may use. */
+    /** The most work that {@link #failEachInTurn} may do, in steps. A step is the cost of an average call. */
     private static final int SWEEP_STEPS = 4 * SearchBudget.STEPS_PER_JOB;
 
     @Override
     public void run(Worker worker) {
         TransitionTester tester = TransitionTester.enter(worker, from);
         if (tester == null) {
+            // The state could not be built on this kernel.
             return;
         }
         if (move.call().has(Arg.KILL)) {
@@ -67,15 +72,16 @@ record FailureSweep(State from, Move move, long randomSeed, TransitionChecks che
     /** Times the call without a signal, and then kills its process at a few random moments within that time. */
     private void killAtRandomMoments(Worker worker, TransitionTester tester) {
         AddressSpace space = tester.space();
-        Profile profile = worker.profile(space.program(), space.place(move.with(Arg.KILL, 0)));
+        Move withoutKill = move.with(Arg.KILL, 0);
+        Profile timing = worker.profile(space.program(), space.place(withoutKill));
         Dice dice = new Dice(randomSeed);
-        if (profile == null) {
-            // The call does not return, so there is no moment to draw.
+        if (timing == null) {
+            // Even without the signal the call did not run to its end, so its duration is unknown.
             return;
         }
         for (int i = 0; i < KILLS_PER_SWEEP && !worker.hasSpentOrMustStop(SearchBudget.STEPS_PER_JOB); i++) {
-            // The delay is the number of instructions after which the signal is sent.
-            Outcome outcome = tester.test(move.with(Arg.DELAY, profile.draw(dice)), checks);
+            int instructionsBeforeSignal = timing.draw(dice);
+            Outcome outcome = tester.test(move.with(Arg.DELAY, instructionsBeforeSignal), checks);
             if (outcome != null) {
                 worker.count(Counter.INJECTED, 1);
             }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.CorpusQueue;
 import dev.pagetwin.checker.linux.search.Counter;
@@ -25,39 +26,46 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tests the error paths of calls. Each job is a {@link FailureSweep}, which repeats one call with each of its
- * allocations failing in turn, or with SIGKILL at random moments. The calls to sweep come from three places, in this
- * order of preference:
+ * Creates the jobs that test the error paths of system calls. Each job is a <em>sweep</em> ({@link FailureSweep}): it
+ * repeats one call with each of its allocations failing in turn, or with SIGKILL at random moments.
+ *
+ * <p>The calls to sweep come from three places, in this order of preference:
  *
  * <ol>
- *   <li>Sweeps that were capped at their limit, and are worth continuing.
- *   <li>The <em>seeds</em>: calls that are already known to enter a changed function when a failure is injected.
- *   <li>The transitions of the {@link Corpus}. Each gets one sweep for each kind of {@link Injection}.
+ *   <li>Calls whose last sweep was <em>capped</em>: it reached its limit before all allocations had failed.
+ *   <li>The <em>seeds</em>: calls that are known to enter a function that the patch changes, if a failure is injected.
+ *   <li>The {@link Corpus}, which holds the search's earlier tests. Such a test is a {@link Transition}: one call (a
+ *       {@link Move}) in one state of memory. Each gets one sweep for each kind of {@link Injection}.
  * </ol>
  */
 public final class FaultInjection implements Source {
-    /** A capped sweep is continued only until it has injected this many failures; see {@link #mayContinue}. */
+    /** A capped sweep is not continued once its call has had this many failures in total. */
     private static final int MAX_FAILURES_IF_CONTINUED = 160;
 
     /** The kinds of injected failure. The first sweep of a transition has the first kind, and so on. */
     enum Injection {
+        /** Allocations and swap I/O fail. */
         ALLOCATION_OR_IO,
+        /** The process gets SIGKILL. */
         KILL,
         /**
-         * Only allocations fail. This is judged more strictly than the first kind, because an I/O error can excuse a
-         * permanent failure, and a failed allocation cannot.
+         * Only allocations fail. This allows stricter checks than the first kind: an I/O error may make the call fail
+         * for good, but after a failed allocation a retry must succeed.
          */
         ALLOCATION
     }
 
     private final Corpus corpus;
     private final Dice dice;
-    /** The seeds that have had no sweep. Each is a state whose last move is the call to sweep. */
+    /**
+     * The seeds that have had no sweep. Each is stored as a state, and the last call that builds it is the one to
+     * sweep.
+     */
     private final Deque<State> seeds;
     /** The calls of the corpus into which a failure can be injected. */
     private final CorpusQueue corpusCalls;
 
-    /** For each type of call, the state of the only sweep that may be continued. */
+    /** For each type of call, only sweeps in one state of memory are continued. This map holds that state. */
     private final Map<CallType, State> continuedStateByCallType = new EnumMap<>(CallType.class);
 
     /** The jobs that continue capped sweeps. They run first. */
@@ -71,8 +79,8 @@ public final class FaultInjection implements Source {
     /**
      * Creates the source.
      *
-     * @param seeds programs that are known to enter a changed function. A seed is used only if its last call has an
-     * injected failure. That failure is removed, so that the sweep starts from the beginning.
+     * @param seeds states whose last call is known to enter a changed function. A seed is used only if that call has an
+     *     injected failure. The sweep does not begin at that failure, but at the call's first allocation.
      */
     public FaultInjection(Corpus corpus, List<State> seeds, Dice dice) {
         this.corpus = corpus;
@@ -92,8 +100,8 @@ public final class FaultInjection implements Source {
     }
 
     /**
-     * Whether a transition has a call that can be swept. That call must not have an injected failure already, be
-     * expected to return an error, or be marked as unsuitable.
+     * Whether a transition has a call that can be swept. A call is ruled out if it already has an injected failure, if
+     * it is expected to return an error, or if its type is marked {@code NO_INJECTION}.
      */
     private static boolean allowsInjection(Transition transition) {
         return transition.hasCallWithoutInjectedFailure()
@@ -121,7 +129,8 @@ public final class FaultInjection implements Source {
     private Job sweepOfKind(Transition transition, Injection injection) {
         State from = transition.from();
         Move move = transition.move();
-        // Look for a start state like this one, with the same folio, but whose I/O can be made to fail.
+        // I/O fails only in a start state (the initial condition of the folio) with io=fallible. Look for such a start
+        // state that has the same folio size, and differs as little as possible otherwise.
         List<Dimension.Value> wanted =
                 List.of(Dimension.value("io=fallible"), from.start().get("folio"));
         StartState fallible = corpus.validStartStates().nearestWith(from.start(), wanted);
@@ -134,8 +143,8 @@ public final class FaultInjection implements Source {
     }
 
     private Job sweep(State from, Move move) {
-        // Normally the pages are read back after each call. A search that only builds an index uses the cheapest
-        // checks.
+        // Normally the pages are swapped out and read back after each call, to check their contents. A search that only
+        // builds an index (of which calls reach which functions) uses the cheapest checks.
         TransitionChecks checks =
                 corpus.buildsIndex() ? TransitionChecks.READ_BACK_IF_PATCH_RAN : TransitionChecks.READ_BACK;
         return new FailureSweep(from, move, dice.nextSeed(), checks);
@@ -165,12 +174,10 @@ public final class FaultInjection implements Source {
      * for each type of call.
      */
     private boolean mayContinue(FailureSweep sweep) {
-        boolean allChangedCodeRan = corpus.kernels()
-                        .patch()
-                        .changed()
-                        .countRunsNotCoveredBy(corpus.total().coverage())
-                == 0;
-        if (allChangedCodeRan) {
+        Code changedCode = corpus.kernels().patch().changed();
+        int uncoveredStretches =
+                changedCode.countRunsNotCoveredBy(corpus.total().coverage());
+        if (uncoveredStretches == 0) {
             return false;
         }
         State chosen = continuedStateByCallType.computeIfAbsent(sweep.move().type(), absent -> sweep.from());

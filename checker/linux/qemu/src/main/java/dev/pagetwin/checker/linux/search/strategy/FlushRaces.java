@@ -24,20 +24,22 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Looks for missing TLB flushes, with races on two CPUs. One CPU is suspended during a TLB flush: it has cleared PTEs,
- * which TLBs may still hold. Meanwhile the other CPU makes a call on the same pages. A guest with one CPU never shows
- * this window, since the flush happens under a spinlock, or a context switch completes it.
+ * Looks for missing TLB flushes, by racing two calls on two CPUs. One CPU is suspended during a TLB flush: it has
+ * cleared PTEs, which TLBs may still hold. Meanwhile the other CPU runs a call on the same pages. A guest with one CPU
+ * never shows this window, since the flush happens under a spinlock, or a context switch completes it.
  *
- * <p>A call from the corpus is paired with a call of the opposite kind: a call that revokes access races against
- * reclaim, and a call that unmaps pages through the reverse map races against {@code MADV_DONTNEED}.
+ * <p>The <em>tested call</em> is taken from an earlier test of the search, a {@link Transition}. It races against a
+ * <em>partner</em> of the opposite kind. A call that revokes access races against reclaim. A call that unmaps pages
+ * through the reverse map races against {@code MADV_DONTNEED}.
  */
 final class FlushRaces implements Source {
     private static final int CPUS = 2;
+    /** How often a job runs its race. Each run has its own timing, and is called a schedule. */
     private static final int SCHEDULES = 12;
 
     /**
-     * A schedule is one run of a race with one timing. In the schedule with this index, the two calls swap threads,
-     * since the patch may affect either role.
+     * Normally the partner is the call that is suspended in its flush. In the schedule with this index the tested call
+     * is suspended instead, since the patch may affect either role.
      */
     private static final int SWAPPED_SCHEDULE = 1;
 
@@ -68,8 +70,9 @@ final class FlushRaces implements Source {
         if (transition == null) {
             return null;
         }
-        // The race needs a suitable PTE: reclaim must be able to take it, or it must lie outside a contpte block. Few
-        // states have such a PTE, so simple states are tried before the transition's own state.
+        // The race needs a suitable PTE, such as one that reclaim can take, or one outside a contpte block. Few states
+        // of memory have such a PTE. So the job first tries simple states, in which only the folio size is set, and
+        // then the state of the earlier test.
         List<String> sizes =
                 REVOKERS.contains(transition.move().type()) ? List.of("small", "mthp") : List.of("contpte");
         List<State> states = new ArrayList<>();
@@ -90,25 +93,34 @@ final class FlushRaces implements Source {
     }
 
     /**
-     * The job that runs the schedules of one race. It uses the first of {@code states} in which the call runs the
-     * patch. If there is no such state, it uses the last state.
+     * The job that runs the schedules of one race. It uses the first of {@code states} in which the tested call runs
+     * code that the patch changes. If there is no such state, it uses the last state.
+     *
+     * @param move the tested call, with its pages given relative to the folio under test
      */
     record InFlush(List<State> states, Move move, long seed) implements Job {
         @Override
         public void run(Worker worker) {
-            // A revoking call gets one page, since the flush of its other pages would hide a missing flush.
+            // The preferred variant of the call is made by process 0. If the call revokes access, that variant covers
+            // only the head page: flushing further pages would hide a missing flush.
             Part part = REVOKERS.contains(move.type()) ? Part.HEAD : Part.WHOLE;
             Move preferred = new Move(move.call().with(Arg.MM, 0), part, move.to());
             for (State state : states) {
                 AddressSpace space = AddressSpace.of(worker.kernels().features(), state);
-                if (space != null
-                        && (tryRace(worker, state, space, preferred) || tryRace(worker, state, space, move))) {
+                if (space == null) {
+                    continue;
+                }
+                boolean hasRaced = tryRace(worker, state, space, preferred) || tryRace(worker, state, space, move);
+                if (hasRaced) {
                     return;
                 }
             }
         }
 
-        /** Returns false, and runs no schedule, if the race is impossible or misses the patch. */
+        /**
+         * Races a variant of the tested call in one state, and returns true. Returns false without racing if the race
+         * is impossible, or if the call runs no changed code.
+         */
         private boolean tryRace(Worker worker, State state, AddressSpace space, Move variant) {
             Call testedCall = RaceRunner.adaptToThread(space.place(variant), /* thread= */ 0);
             Call partnerCall =
@@ -117,14 +129,17 @@ final class FlushRaces implements Source {
             if (race == null) {
                 return false;
             }
+            // The profile records what the tested call runs, and when, without a race.
             Profile profile = worker.profile(race.path(), testedCall);
-            // The last attempt is the original move in the last state. It runs even if it misses the patch.
+            // The last attempt is the original call in the last state. It is raced even if it runs no changed code.
             boolean lastResort = state.equals(states.get(states.size() - 1))
                     && space.place(variant).equals(space.place(move));
-            if (profile == null || (!lastResort && worker.kernels().hasChangedCode() && !profile.runsPatch())) {
+            boolean mustRunPatch = !lastResort && worker.kernels().hasChangedCode();
+            if (profile == null || (mustRunPatch && !profile.runsPatch())) {
                 return false;
             }
-            runSchedules(worker, state, race, Race.of(space, CPUS, List.of(partnerCall, testedCall)), profile);
+            Race swapped = Race.of(space, CPUS, List.of(partnerCall, testedCall));
+            runSchedules(worker, state, race, swapped, profile);
             return true;
         }
 
@@ -139,14 +154,19 @@ final class FlushRaces implements Source {
             Dice dice = new Dice(seed);
             RaceRunner runner = new RaceRunner(worker, state, dice);
             for (int i = 0; i < SCHEDULES && !worker.hasSpentOrMustStop(RaceRunner.JOB_STEPS); i++) {
-                // An interrupt arrives later than its delay, so the latency is subtracted.
-                Race timed = i == SWAPPED_SCHEDULE && swapped != null
-                        ? swapped
-                        : race.withTiming(
-                                profile.drawBeforePatch(dice) - worker.interruptLatency(CPUS), /* resume= */ 0);
+                Race timed;
+                if (i == SWAPPED_SCHEDULE && swapped != null) {
+                    timed = swapped;
+                } else {
+                    // Interrupt the tested call just before its changed code. Interrupts arrive late, so ask earlier.
+                    int delay = profile.drawBeforePatch(dice) - worker.interruptLatency(CPUS);
+                    timed = race.withTiming(delay, /* resume= */ 0);
+                }
+                // The race's second call is suspended in its n-th flush, mostly the first.
                 int nthFlush = dice.of(1, 1, 1, 1, 2, 3, 4);
                 worker.count(Counter.IN_FLUSH, 1);
-                if (!runner.run(timed.suspendedInFlush(nthFlush), profile)) {
+                boolean passed = runner.run(timed.suspendedInFlush(nthFlush), profile);
+                if (!passed) {
                     return;
                 }
             }

@@ -18,26 +18,24 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Varies the calls around an earlier test that did something new. This is one source of tests for the <em>directed
- * search</em>, which looks for calls that run <em>the patch</em>: the kernel code that the user has changed.
- *
- * <p>A {@link Transition} is one tested call, with the state of memory in which it was made. The <em>corpus</em>
- * collects the transitions, as in a fuzzer. A {@link Move} is a {@link Call} whose pages are given relative to the
- * folio under test, so that it can be made in any state. A {@link TransitionPlan} lists the moves to test in one state.
- *
- * <p>This class takes a transition from the corpus, and makes two plans, which run together as one job:
+ * Derives new tests from an earlier test that did something new, such as running new kernel code. The earlier test is a
+ * {@link Transition}: one call, made in one state of memory. The new tests are of two kinds, and run as one job:
  *
  * <ol>
  *   <li>Similar calls instead of the transition's call.
  *   <li>Further calls after the transition's call, since a wrong state may do harm only later.
  * </ol>
+ *
+ * <p>A {@link Move} is a {@link Call} whose pages are given relative to the folio under test, so that it can be made in
+ * any state. A {@link TransitionPlan} lists the moves to test in one state.
  */
 final class FollowingCalls extends TransitionSource {
+    /** The earlier tests to start from. */
     private final CorpusQueue queue;
 
     /**
      * How often each state-changing move was planned after a transition. The key is a hash of the transition's path
-     * through the patch, so transitions that ran the same changed code share their counts.
+     * through the code that the patch changes. So transitions that ran the same changed code share their counts.
      */
     private final Map<Integer, TryCounts<Move>> triedStateChangesByPathHash = new HashMap<>();
 
@@ -94,9 +92,9 @@ final class FollowingCalls extends TransitionSource {
         moves.addAll(planner.movesReachingPatch(after, SEVERAL_CALLS));
         moves.addAll(tries.takeLeastTried(planner.shuffleAndThinOut(available.stateChanging()), SEVERAL_CALLS));
         moves.addAll(planner.shuffleAndThinOut(available.all(), MANY_CALLS));
-        // A read-back swaps the pages out and checks their contents. If the earlier call, the transition's, has run the
-        // patch, the harm may be done already, so every new move gets a read-back. Otherwise a new move gets a
-        // read-back only if that move itself runs the patch.
+        // A read-back swaps the pages out and checks their contents. If the transition's call has run the patch, the
+        // pages may be damaged already, so every new move gets a read-back. Otherwise a new move gets a read-back only
+        // if that move itself runs the patch.
         TransitionChecks checks =
                 transition.ranPatch() ? TransitionChecks.READ_BACK : TransitionChecks.READ_BACK_IF_PATCH_RAN;
         return planner.plan(after, moves, checks);

@@ -19,23 +19,28 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Races the call of a transition from the corpus against other calls, its <em>partners</em>. Each pair runs with
- * several random <em>schedules</em>, which differ in the call that is interrupted, in the moment, and in whether there
- * is a second preemption. Some jobs use two CPUs. {@link ManyStates} is the counterpart that varies the state instead.
+ * Looks for race bugs by running the same pairs of calls with many timings. {@link ManyStates} is the counterpart that
+ * varies the state of memory instead.
+ *
+ * <p>Each job takes a call and its state from an earlier test of the search, a {@link Transition}. It races this
+ * <em>tested call</em> against other calls, its <em>partners</em>. Each pair runs several times. Such a run is a
+ * <em>schedule</em>: it has a random choice of which call is interrupted, at what moment, and whether the other call is
+ * interrupted too. Some jobs use two CPUs.
  */
 final class ManySchedules implements Source {
     private static final int SCHEDULES_PER_PARTNER = 4;
 
     /**
-     * As a partner, this stands for the last call that built the state. That call is then interrupted, and the tested
-     * call runs while the state is only half built.
+     * A placeholder in the list of partners. A state of memory is built by a sequence of calls, and this stands for the
+     * last of them. The tested call interrupts that call, and so runs while the state is only half built.
      */
     private static final Move LAST_CALL_OF_STATE = Move.NO_CALL;
 
     private final RacePlanner planner;
     private final CorpusQueue queue;
+    /** How many jobs this source has created. */
     private int jobs;
-    /** An estimate of how many schedules the races so far have, for the report. */
+    /** For the report: an estimate of how many different schedules exist for the races that have run. */
     private long possibleSchedules;
 
     ManySchedules(RacePlanner planner) {
@@ -51,12 +56,12 @@ final class ManySchedules implements Source {
         }
         Dice dice = planner.dice();
         List<Move> partners = new ArrayList<>(planner.partners(this, transition, transition.from()));
-        // The call also races against itself.
+        // The tested call also races against itself, and in one job of three it does so twice.
         partners.add(transition.move());
         partners.add(dice.oneIn(3) ? transition.move() : LAST_CALL_OF_STATE);
         jobs++;
         int cpus = SearchBudget.cpusForJob(jobs, planner.corpus().kernels().features());
-        // A job in a costly state ends before its last partner, so their order is random.
+        // A job may use up its budget before its last partners. Shuffling gives each partner the same chance.
         return new Sample(transition.from(), transition.move(), dice.shuffled(partners), cpus, dice.nextSeed());
     }
 
@@ -71,7 +76,11 @@ final class ManySchedules implements Source {
         return possibleSchedules;
     }
 
-    /** The job that runs a few schedules of {@code move} against each partner. */
+    /**
+     * The job that runs a few schedules of the tested call against each partner.
+     *
+     * @param move the tested call. A {@link Move} gives its pages relative to the folio under test.
+     */
     record Sample(State from, Move move, List<Move> partners, int cpus, long seed) implements Job {
         @Override
         public void run(Worker worker) {
@@ -84,8 +93,8 @@ final class ManySchedules implements Source {
             for (Move partner : partners) {
                 for (int i = 0; i < SCHEDULES_PER_PARTNER && !worker.hasSpentOrMustStop(RaceRunner.JOB_STEPS); i++) {
                     Race race = drawRace(space, partner, dice);
-                    // A failure ends the job, since a bug that the unpatched kernel has too would fail in many
-                    // schedules.
+                    // The first failing schedule ends the job. A bug that the unpatched kernel has too would otherwise
+                    // be reported by many schedules.
                     if (race != null && !runner.runRandomSchedule(race)) {
                         return;
                     }
@@ -94,18 +103,18 @@ final class ManySchedules implements Source {
         }
 
         /**
-         * Draws which call is interrupted, and which runs in the second thread. Returns null if the executor cannot run
-         * that race.
+         * Draws the order of the calls in a race. The first call in the list is interrupted, and a second thread then
+         * makes the others. Returns null if the guest cannot run those calls at once.
          */
         private @Nullable Race drawRace(AddressSpace space, Move partner, Dice dice) {
             List<Call> stateCalls = space.program().calls();
             Call testedCall = RaceRunner.adaptToThread(space.place(move), /* thread= */ 0);
-            Call previousCall = RaceRunner.adaptToThread(stateCalls.get(stateCalls.size() - 1), /* thread= */ 1);
+            Call lastStateCall = RaceRunner.adaptToThread(stateCalls.get(stateCalls.size() - 1), /* thread= */ 1);
             if (partner.equals(LAST_CALL_OF_STATE)) {
-                AddressSpace earlier =
+                AddressSpace beforeLastCall =
                         space.rebuiltWith(space.program().setup(), stateCalls.subList(0, stateCalls.size() - 1));
-                if (earlier != null) {
-                    return Race.of(earlier, cpus, List.of(previousCall, testedCall));
+                if (beforeLastCall != null) {
+                    return Race.of(beforeLastCall, cpus, List.of(lastStateCall, testedCall));
                 }
             }
             Call partnerCall = RaceRunner.adaptToThread(space.place(partner), /* thread= */ 1);
@@ -113,9 +122,10 @@ final class ManySchedules implements Source {
                 return Race.of(space, cpus, List.of(partnerCall, testedCall));
             }
             if (dice.oneIn(6)) {
-                // ABA: the page changes, and returns to the state in which the first call found it.
-                return Race.of(
-                        space, cpus, List.of(testedCall, partnerCall, previousCall.with(Arg.MM, partnerCall.mm())));
+                // Provoke an ABA problem: the partner changes the page, and repeating the state's last call changes it
+                // back.
+                Call restoringCall = lastStateCall.with(Arg.MM, partnerCall.mm());
+                return Race.of(space, cpus, List.of(testedCall, partnerCall, restoringCall));
             }
             return Race.of(space, cpus, List.of(testedCall, partnerCall));
         }

@@ -30,24 +30,29 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * missed more often because the state is wrong than because the timing is. {@link ManySchedules} is the counterpart
  * that varies the timing.
  *
- * <p>The races are derived from the {@link Transition}s of the {@link Corpus}:
+ * <p>The races are derived from the search's earlier tests, which the {@link Corpus} holds. Such a test is a {@link
+ * Transition}: one call (a {@link Move}) in one state of memory.
  *
  * <ol>
- *   <li>The transitions are grouped by type of call, backing, folio size and distance from the patch.
- *   <li>The group that has had the fewest turns gives one of its transitions.
- *   <li>One property of that transition's start state is changed, for example to {@code sharing=forked}.
+ *   <li>The transitions are grouped by type of call, kind of folio, and how near the call came to the patched code.
+ *   <li>The groups take turns to supply a transition.
+ *   <li>The transition's state begins with a {@link StartState}, which has a value for each property of the folio. One
+ *       value is changed, for example to {@code sharing=forked}.
  *   <li>The {@link RacePlanner} chooses the <em>partners</em>, the calls to race against the transition's call.
  * </ol>
  */
 final class ManyStates implements Source {
     private static final int STATES_PER_JOB = 3;
 
-    /** With each degree of distance from the patch, a group gets this many times fewer turns. */
+    /**
+     * A call has one of three distances from the patch: it ran changed code, only entered a changed function, or did
+     * neither. At each greater distance, a group gets this many times fewer turns.
+     */
     private static final int DISTANCE_FACTOR = 4;
 
     /**
-     * What the transitions of a group share: the type of call, backing and folio size, and how near they came to the
-     * patch.
+     * What the transitions of a group share: the type of call, the folio's backing (such as anonymous or shared) and
+     * size, and the distance from the patch.
      */
     private record GroupKey(CallOnFolio call, Distance distance) {}
 
@@ -77,7 +82,7 @@ final class ManyStates implements Source {
     private final TryCounts<Dimension.Value> triedValues = new TryCounts<>();
     /** How many transitions of the corpus {@link #groupNewTransitions} has seen. */
     private int transitionsSeen;
-    /** An estimate of how many schedules the races so far have, for the report. */
+    /** For the report: an estimate of how many different timings exist for the races that have run. */
     private long possibleSchedules;
 
     ManyStates(RacePlanner planner) {
@@ -122,8 +127,8 @@ final class ManyStates implements Source {
     /** Gives a group a turn, and returns the state and the calls that it has chosen. */
     private Target takeTurn(Group group) {
         group.turns++;
-        // Take the simpler of two random transitions. A simple state is
-        // better, because one unusual value can hide a bug that another value would show.
+        // Take the simpler of two random transitions. In a complex state, one unusual value can hide a bug that another
+        // value would show.
         Transition first = dice.of(group.transitions);
         Transition second = dice.of(group.transitions);
         Transition transition = first.complexity() <= second.complexity() ? first : second;
@@ -141,8 +146,8 @@ final class ManyStates implements Source {
         CallOnFolio call = CallOnFolio.of(transition);
         List<Dimension.Value> candidates = dice.shuffled(Dimension.VALUES);
         candidates.removeAll(start.values());
-        // The call should still run the same part of the patch in the new state. The corpus estimates the chance of
-        // that for each value, and the value stays a candidate with that chance.
+        // The call should still run the same part of the patch in the new state. The corpus estimates how likely that
+        // is for each value. A value with an estimate of 30 % stays a candidate 30 % of the time.
         candidates.removeIf(value -> !dice.withProbability(corpus.chanceToKeepPath(transition, value)));
         while (!candidates.isEmpty()) {
             Dimension.Value value = triedValues.takeLeastTried(candidates, 1).get(0);
@@ -171,8 +176,8 @@ final class ManyStates implements Source {
     record Target(State state, Move move, List<Move> partners) {}
 
     /**
-     * The job that runs one schedule for each partner of each target. Each target has its own limit of steps, so that a
-     * costly state cannot use up the steps of the other targets.
+     * The job that runs one race for each partner of each target. Each target has its own budget, so that a costly
+     * state cannot starve the other targets.
      */
     record Batch(List<Target> targets, int cpus, long seed) implements Job {
         @Override
@@ -186,7 +191,7 @@ final class ManyStates implements Source {
             }
         }
 
-        /** Races a target's call against each of its partners, until the target has used the steps of one job. */
+        /** Races a target's call against each of its partners, until a race fails or the target's budget is spent. */
         private void raceIn(AddressSpace space, Target target, Worker worker, Dice dice) {
             long limit = worker.steps() + SearchBudget.STEPS_PER_JOB;
             RaceRunner runner = new RaceRunner(worker, target.state, dice);
@@ -200,8 +205,8 @@ final class ManyStates implements Source {
                 List<Call> calls =
                         partnerGoesFirst ? List.of(partnerCall, testedCall) : List.of(testedCall, partnerCall);
                 Race race = Race.of(space, cpus, calls);
-                // The race is null if these two calls cannot run at once. If a race does not pass, the target is given
-                // up.
+                // The race is null if these two calls cannot run at once. runRandomSchedule() is false if the race
+                // fails.
                 if (race != null && !runner.runRandomSchedule(race)) {
                     return;
                 }

@@ -15,10 +15,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The part of the directed search that tests calls in the most ordinary states. For each combination of call type,
- * backing and folio size in the corpus, it makes the call with each flag and on each part of a folio that is otherwise
- * in the default state, with MTE tags and without. Most real memory is in such a state, but the generated start states,
- * which combine many unusual values, hardly ever are.
+ * Repeats the calls of earlier tests on ordinary folios, whose properties have their default values. Most real memory
+ * is like that. But the search's generated states combine many unusual values, so they are hardly ever ordinary.
+ *
+ * <p>Each job takes one earlier test, a {@link Transition}. It keeps only the type of call, the folio's size and the
+ * folio's backing (such as anonymous or shared). It then tries the variants of that call ({@link Move}s), which differ
+ * in their flags and in the part of the folio that they cover. It does so with MTE tags and without.
  */
 final class OrdinaryFolios extends TransitionSource {
     private static final List<StartState> ORDINARY_STATES = List.of(StartState.DEFAULT, StartState.parse("tags=none"));
@@ -27,6 +29,7 @@ final class OrdinaryFolios extends TransitionSource {
 
     OrdinaryFolios(TransitionPlanner planner) {
         super(planner);
+        // Only the first test with each type of call, backing and folio size is queued: add() rejects the later ones.
         Set<CallOnFolio> queued = new HashSet<>();
         this.queue = CorpusQueue.once(
                 planner.corpus(),
@@ -50,6 +53,7 @@ final class OrdinaryFolios extends TransitionSource {
         return plans;
     }
 
+    /** Returns the ordinary states, changed to have the backing and folio size of {@code call}. */
     private Set<State> ordinaryStates(CallOnFolio call) {
         Set<State> states = new LinkedHashSet<>();
         for (StartState ordinary : ORDINARY_STATES) {
@@ -61,7 +65,7 @@ final class OrdinaryFolios extends TransitionSource {
         return states;
     }
 
-    /** Each call gets only one job, which should get through its flags. */
+    /** Returns four times the usual budget, since one job has to try all variants of its call. */
     @Override
     long stepsPerJob() {
         return 4 * SearchBudget.STEPS_PER_JOB;

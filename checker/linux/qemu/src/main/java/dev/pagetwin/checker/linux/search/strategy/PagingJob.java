@@ -20,13 +20,22 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The job that checks programs against the {@link PagingRules}, the rules on reclaim and mlock. If a program breaks
- * such a rule, the base, which is the kernel without the patch, runs it too, so that only a regression is reported.
+ * The job that runs programs on a kernel and checks the two {@link PagingRules}: a full reclaim leaves no page
+ * resident, and a present small page in a locked VMA is mlocked. Released kernels sometimes break these rules. So if a
+ * program breaks one, the kernel without the patch (the <em>base</em>) runs the program too, and only a regression is
+ * reported.
  */
 record PagingJob(List<Program> programs) implements Job {
     /**
-     * Returns up to three programs that test a move: one reclaims all pages after it, one makes it in locked VMAs, and
-     * one only observes the pages if a VMA is locked already. Programs that the rules cannot judge are left out.
+     * Returns up to three programs that test one call, {@code move}, in the state {@code from}:
+     *
+     * <ol>
+     *   <li>Make the call, and then reclaim all pages.
+     *   <li>Lock all VMAs, and then make the call.
+     *   <li>If a VMA is locked after the call anyway: make the call, and only look at the pages.
+     * </ol>
+     *
+     * <p>Programs that the rules cannot judge are left out.
      */
     static List<Program> programsFor(Capabilities kernel, State from, Move move) {
         AddressSpace before = AddressSpace.of(kernel, from);
@@ -35,7 +44,7 @@ record PagingJob(List<Program> programs) implements Job {
         if (before != null && after != null) {
             addIfRunnable(programs, withReclaim(after));
             addIfRunnable(programs, withMoveInLockedVmas(before, move));
-            // A further mlock() would repair the pages that an earlier call has left without their flag.
+            // The second program is not enough: its mlock() would repair a page that lacks its mlocked flag.
             if (PagingRules.hasLockedVma(after.memory())) {
                 addIfRunnable(programs, after.then(after.observation(/* withCounters= */ false)));
             }
@@ -43,23 +52,28 @@ record PagingJob(List<Program> programs) implements Job {
         return programs;
     }
 
+    /**
+     * Adds the program that leads to {@code space}, with the rules turned on. Null stands for an impossible program.
+     */
     private static void addIfRunnable(List<Program> programs, @Nullable AddressSpace space) {
         if (space != null && PagingRules.canJudge(space.program())) {
             Program program = space.program();
-            programs.add(new Program(
-                    program.setup().with(Arg.SETTLED, "checked").with(Arg.SLOW_IO, false), program.calls()));
+            // settled=checked turns the rules on, and completes all I/O before each call.
+            Call setup = program.setup().with(Arg.SETTLED, "checked").with(Arg.SLOW_IO, false);
+            programs.add(new Program(setup, program.calls()));
         }
     }
 
     /**
-     * Appends calls that unlock the pages and reclaim them, read one back, which may read its neighbours ahead, and
-     * reclaim again. Returns null if the rules would not require all pages to be reclaimed.
+     * Appends calls that unlock the pages, reclaim them, read one page back, and reclaim again. The read may bring in
+     * other pages by readahead. Returns null if the rules would not require all pages to be reclaimed.
      */
     private static @Nullable AddressSpace withReclaim(AddressSpace after) {
         AddressSpace space = after.then(after.onEachVma(Call.of(CallType.MUNLOCK)));
         if (space == null || !PagingRules.mustReclaimAll(space.program(), space.memory())) {
             return null;
         }
+        // These calls report the states of the pages, which the rules then judge.
         List<Call> observation = space.observation(/* withCounters= */ false);
         Call reclaim = PagingRules.fullReclaim(space.memory())
                 .with(Arg.MM, observation.get(0).mm());
@@ -71,7 +85,7 @@ record PagingJob(List<Program> programs) implements Job {
         return space.then(calls);
     }
 
-    /** Makes a move in locked VMAs. They are locked on fault, so the pages stay as they are. */
+    /** Locks all VMAs, makes the call, and observes the pages. The lock is MLOCK_ONFAULT, so it faults no page in. */
     private static @Nullable AddressSpace withMoveInLockedVmas(AddressSpace before, Move move) {
         AddressSpace locked = before.then(before.onEachVma(Call.of(CallType.MLOCK)));
         AddressSpace after = locked == null ? null : locked.then(move);
@@ -81,17 +95,18 @@ record PagingJob(List<Program> programs) implements Job {
     @Override
     public void run(Worker worker) {
         for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
-            Outcome ours = worker.runWhole(programs.get(i));
-            Failure failure = ours.failure();
+            Outcome patched = worker.runWhole(programs.get(i));
+            Failure failure = patched.failure();
             MeteredKernel base = worker.base();
-            worker.count(Counter.CHECKED_FOR_PAGING, ours.whyAbandoned() == null ? 1 : 0);
+            worker.count(Counter.CHECKED_FOR_PAGING, patched.whyAbandoned() == null ? 1 : 0);
+            // A broken paging rule is "relative to the base": it counts only if the base does better. A crash is not.
             if (base == null || failure == null || !failure.isRelativeToBase()) {
-                worker.reportFailures(/* earlier= */ List.of(), ours, /* theirs= */ null);
+                worker.reportFailures(/* earlier= */ List.of(), patched, /* theirs= */ null);
                 continue;
             }
-            Outcome theirs = base.runner().run(ours.program());
-            worker.count(Counter.PAGING_BROKEN_ON_BASE, theirs.isCompleted() ? 0 : 1);
-            worker.checkForRegression(ours, theirs);
+            Outcome unpatched = base.runner().run(patched.program());
+            worker.count(Counter.PAGING_BROKEN_ON_BASE, unpatched.isCompleted() ? 0 : 1);
+            worker.checkForRegression(patched, unpatched);
         }
     }
 }

@@ -63,11 +63,12 @@ final class PromisePrograms implements Source {
         }
 
         /** Runs one program of a promise, if this kernel can, and counts its calls and failures for the promise. */
-        private static void run(Worker worker, Promise promise, Program written) {
+        private static void run(Worker worker, Promise promise, Program original) {
             Capabilities kernel = worker.kernels().features();
-            Program program = new Program(written.setup().with(Arg.SWAP, kernel.anySwapDevice()), written.calls());
+            Program program = new Program(original.setup().with(Arg.SWAP, kernel.anySwapDevice()), original.calls());
+            // Some promises can only be judged by a comparison with the base, the kernel without the patch.
             MeteredKernel base = promise.needsBase() ? worker.base() : null;
-            // SlowPaths runs the programs that need a larger guest.
+            // Programs that need a guest with more RAM are left to the class SlowPaths.
             boolean needsLargerGuest = program.uses(Arg.RAM);
             boolean lacksBase = promise.needsBase() && base == null;
             boolean lacksFeature = kernel.missingFeatureFor(program) != null;
@@ -85,7 +86,8 @@ final class PromisePrograms implements Source {
             if (base != null) {
                 compareTaggedCall(worker, outcome, base.runner());
             }
-            // No other source makes the calls that the kernel must refuse, so their error paths get a leak check here.
+            // Some calls are invalid on purpose, and the kernel must refuse them. No other part of the search makes
+            // such calls, so their error paths are checked for memory leaks here.
             boolean hasCallToRefuse =
                     program.calls().stream().anyMatch(call -> call.type().testsRefusal());
             if (hasCallToRefuse
@@ -100,8 +102,8 @@ final class PromisePrograms implements Source {
         }
 
         /**
-         * Reports a failure. A failure of the kind BROKEN_PROMISE names a promise in its subject, and is counted for
-         * that promise. A program that was written for one promise can break a different promise.
+         * Reports a failure. A program that was written for one promise can break a different promise. The failure then
+         * has the kind BROKEN_PROMISE, and is also counted for the promise that its subject names.
          */
         private static void report(Worker worker, Outcome outcome) {
             worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
@@ -112,14 +114,17 @@ final class PromisePrograms implements Source {
         }
 
         /**
-         * Compares a call on a tagged address with the base, the kernel without the patch, and reports any regression.
+         * Compares a call on a tagged pointer with the base. If only one of the kernels accepts the pointer, that is
+         * reported as a regression.
          */
         private static void compareTaggedCall(Worker worker, Outcome patched, Runner base) {
             Outcome unpatched = base.run(patched.program());
-            boolean differs = Regression.findBetween(unpatched, patched) != null;
-            // If the base also refuses the untagged address, the call is new in the patch, which is no regression.
-            boolean newCall = differs && !Regression.allCallsSucceed(base.run(TaggedCalls.untagged(patched.program())));
-            if (!newCall) {
+            boolean seemsToRegress = Regression.findBetween(unpatched, patched) != null;
+            // If the call fails on the base even with an untagged pointer, the patch has added the call. The difference
+            // is then no regression.
+            boolean isNewCall =
+                    seemsToRegress && !Regression.allCallsSucceed(base.run(TaggedCalls.untagged(patched.program())));
+            if (!isNewCall) {
                 worker.checkForRegression(patched, unpatched);
             }
         }

@@ -15,11 +15,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Queues a {@link LeakCheck} for each schedule that did something new. A <em>schedule</em> is one race of two calls
- * with one timing. Code that only a race reaches usually retries or backs out, which is where references get lost.
+ * Decides which races are repeated with a check for kernel memory leaks, a {@link LeakCheck}. Code that only a race
+ * reaches usually retries or backs out, which is where references get lost.
  *
- * <p>A schedule is new if it ran new code, or if it has a new {@link Reach#context}: the set of instructions that it
- * ran in the changed functions.
+ * <p>A <em>schedule</em> is one run of a race, with one timing. Its <em>context</em> is a hash of the instructions that
+ * it ran in the functions that the patch changes. A schedule gets a leak check if it ran new code or has a new context.
  */
 final class RaceLeakChecks {
     /**
@@ -29,24 +29,29 @@ final class RaceLeakChecks {
     private static final int LEAK_CHECKS_FOR_NEW_CODE = 4;
 
     /**
-     * A context, with the number of CPUs of the guest in which it occurred. The two guests can see different leaks,
-     * since the guest with two CPUs does not count kmalloc objects. So a context gets a leak check on each guest.
+     * A context, with the number of CPUs of the guest in which it occurred. The search has a guest with one CPU and a
+     * guest with two. They can see different leaks, since the second does not count kmalloc objects. So a context gets
+     * a leak check on each guest.
      */
     private record ContextOnGuest(int context, int cpus) {}
 
+    /** Holds the search's tests of single calls without a race, which are called transitions. */
     private final Corpus corpus;
+
     private final QueuedJobs leakChecks = new QueuedJobs("leak checks of races");
 
-    /** The contexts that calls or schedules have had so far. */
+    /** The contexts that transitions or schedules have had so far. */
     private final Set<ContextOnGuest> knownContexts = new HashSet<>();
 
-    /** The {@link Reach#sites} that calls or schedules have run so far. */
+    /**
+     * The parts of the patch that have run so far. A site is a start or end of changed code, or a branch outcome in it.
+     */
     private final Set<Integer> knownSites = new HashSet<>();
 
-    /** The instructions that calls or schedules have run so far. */
+    /** The instructions that transitions or schedules have run so far. */
     private final BitSet knownCode = new BitSet();
 
-    /** For each context in which new code has run, how many more of its schedules get an early leak check. */
+    /** For each context in which new code has run, how many more of its schedules go to the front of the queue. */
     private final Map<Integer, Integer> leakChecksLeftByContext = new HashMap<>();
 
     /** How many transitions of the corpus {@link #learnFromCallsWithoutRace} has seen. */
@@ -73,7 +78,7 @@ final class RaceLeakChecks {
     }
 
     /**
-     * Records the contexts and sites of the transitions that the corpus has gained since the last call. These ran
+     * Records the contexts and sites of the transitions that the corpus has gained since this method last ran. They ran
      * without a race, so a schedule that only repeats them is not new.
      */
     private void learnFromCallsWithoutRace() {

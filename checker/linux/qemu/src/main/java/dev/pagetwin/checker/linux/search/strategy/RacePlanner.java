@@ -28,11 +28,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Chooses the calls to race against a call that the search has tested before. Such a call is a <em>partner</em>, and
- * there is one for each {@link Role}. The sources of races share one planner, which also passes their results on to the
- * {@link RaceLeakChecks}.
+ * Chooses which calls to race against a call that the search has already tested on its own. The calls to race against
+ * are the tested call's <em>partners</em>. There is one partner for each {@link Role}.
  *
- * <p>A <em>schedule</em> is one race with one timing.
+ * <p>The earlier test is a {@link Transition}: one call (a {@link Move}) in one state of memory. All {@link Source}s of
+ * race jobs share one planner. The planner also receives the results of those jobs, and passes them on to the {@link
+ * RaceLeakChecks}.
  */
 final class RacePlanner {
     /** The first jobs run on one CPU, so that a bug that is easy to find shows before a second guest has to boot. */
@@ -48,25 +49,28 @@ final class RacePlanner {
         CONTENDS_FOR_PAGES,
         /** The call removes pages, even while the tested call holds the mmap lock. */
         REMOVES_PAGES_WITHOUT_MMAP_LOCK,
-        /** The call has run changed code itself. */
+        /** The call has itself run code that the patch changes. */
         RUNS_PATCH,
-        /** The call is destructive, or belongs to a <em>family</em>, a group of calls that work on the same state. */
+        /**
+         * The call discards the state of its pages, or is in one of the call table's families, such as swap or uffd.
+         */
         CHANGES_PAGES,
         /** Any call, so that each type gets a chance. */
         ANY
     }
 
     /**
-     * Identifies one counter of tried partners. Each source has its own counter for each role, and for each path that
-     * the tested call takes through the patch.
+     * The key of {@link #triedPartners}. Partners are counted separately for each source, role and path.
+     *
+     * @param path a hash of the path that the tested call takes through the patch
      */
-    private record Choice(Source source, Role role, int path) {}
+    private record PartnerKey(Source source, Role role, int path) {}
 
     private final Corpus corpus;
     private final Dice dice;
     private final RaceLeakChecks leakChecks;
     /** How often each type of call has been chosen as a partner. */
-    private final Map<Choice, TryCounts<CallType>> triedPartners = new HashMap<>();
+    private final Map<PartnerKey, TryCounts<CallType>> triedPartners = new HashMap<>();
 
     private int finishedJobs;
 
@@ -95,8 +99,8 @@ final class RacePlanner {
     }
 
     /**
-     * Whether a transition has a call that is worth racing. That call must not be expected to fail, have an injected
-     * failure, or be marked as rare.
+     * Whether a transition has a call that is worth racing. A call is ruled out if it is expected to return an error,
+     * if it has an injected failure, or if the call table marks its type as rare.
      */
     static boolean mayRace(Transition transition) {
         return transition.hasCall() && !transition.call().has(Arg.ERROR) && mayRace(transition.move());
@@ -118,8 +122,9 @@ final class RacePlanner {
                     candidates.stream().filter(move -> hasRole(move, role)).toList();
             List<CallType> types = moves.stream().map(Move::type).toList();
             TryCounts<CallType> tries = triedPartners.computeIfAbsent(
-                    new Choice(source, role, transition.reach().path()), absent -> new TryCounts<>());
-            // The list has one type, or none if no candidate has this role. The first move of that type is the partner.
+                    new PartnerKey(source, role, transition.reach().path()), absent -> new TryCounts<>());
+            // This loop runs once, or not at all if no candidate has the role. It takes the first move of the chosen
+            // type.
             for (CallType type : tries.takeLeastTried(types, 1)) {
                 partners.add(moves.get(types.indexOf(type)));
             }
@@ -128,12 +133,14 @@ final class RacePlanner {
     }
 
     /**
-     * Returns, in random order, the moves that are possible in a state, may race, and act on pages of the tested move.
-     * Three in four of the slow moves are left out.
+     * Returns the possible partners in a state, in random order: the moves that may race, and that touch the same pages
+     * as the tested move. Three in four of the slow moves are left out.
      */
     private List<Move> movesOnSamePages(Move tested, State state) {
-        boolean namesNoSinglePart = tested.part() == Part.WHOLE || tested.part() == Part.GIVEN;
-        Part samePart = namesNoSinglePart ? Part.HEAD : tested.part();
+        // A move covers a part of the folio under test, such as its head or tail page. If the tested move covers the
+        // whole folio, or has explicit page numbers (GIVEN), the head page stands for its pages.
+        boolean usesHeadPage = tested.part() == Part.WHOLE || tested.part() == Part.GIVEN;
+        Part samePart = usesHeadPage ? Part.HEAD : tested.part();
         List<Move> moves = new ArrayList<>();
         List<Move> possibleMoves =
                 AvailableMoves.of(corpus.kernels().features(), state).all();
@@ -163,7 +170,10 @@ final class RacePlanner {
         };
     }
 
-    /** Takes the result of a job of races, and queues leak checks for those of its schedules that did something new. */
+    /**
+     * Takes the result of a race job, which lists its <em>schedules</em>: the runs of its races, each with one timing.
+     * Queues leak checks for the schedules that ran new code, or a new combination of code.
+     */
     void learn(JobResult result) {
         finishedJobs++;
         leakChecks.queueChecksFor(
@@ -171,8 +181,8 @@ final class RacePlanner {
     }
 
     /**
-     * Estimates how many schedules the races of a job could have. A race has one for each <em>point</em>, an
-     * instruction at which its first call can be interrupted.
+     * Estimates how many different schedules exist for the races of a job. A race has one schedule for each
+     * <em>point</em>, an instruction at which its first call can be interrupted.
      */
     static long possibleSchedules(JobResult result) {
         return groupByRace(result).stream()

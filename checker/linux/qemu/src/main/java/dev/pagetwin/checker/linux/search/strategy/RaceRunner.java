@@ -21,20 +21,26 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs races in one state, and adds their failures, counters and coverage to the result of a job. A <em>schedule</em>
- * is a {@link Race} with its timing set.
+ * Runs races between two threads on the kernel under test, and records their failures, counters and coverage. In a
+ * {@link Race}, the first thread's call is interrupted, and the second thread then makes its call. A <em>schedule</em>
+ * is a race with the moment of that interrupt set.
+ *
+ * @param worker runs the current job, and collects its result
+ * @param state the state of memory in which the races begin
  */
 record RaceRunner(Worker worker, State state, Dice dice) {
-    /** A job of races starts no further schedule after this many steps. */
+    /** The budget of a job that runs races, in steps. A step is the cost of an average call. */
     static final int JOB_STEPS = 2 * SearchBudget.STEPS_PER_JOB;
 
-    /** Reclaim needs several passes before it takes a page that was just written. */
+    /**
+     * How long a reclaim call keeps trying. Reclaim needs several passes before it takes a page that was just written.
+     */
     private static final int RECLAIM_MICROSECONDS = 800;
 
     /**
-     * Adapts a call to thread 0 or 1 of a race. The specification can order only accesses that are a single
-     * instruction. So an access is cut to one granule, the 16 bytes that share a tag, and the two threads get different
-     * granules.
+     * Adapts a call to thread 0 or 1 of a race. Reclaim gets more time. A memory access is cut down to one granule, the
+     * 16 bytes that share a tag, and each thread gets a different granule. The reason is that the specification can
+     * judge a racing access only if it is a single instruction.
      */
     static Call adaptToThread(Call call, int thread) {
         if (call.type() == CallType.RECLAIM) {
@@ -43,6 +49,7 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         if (!call.type().isMemoryAccess()) {
             return call;
         }
+        // READ covers whole pages, so it becomes a LOAD of one granule.
         return call.withType(call.type() == CallType.READ ? CallType.LOAD : call.type())
                 .with(Arg.LEN, 1)
                 .with(Arg.GRANULES, 1)
@@ -54,27 +61,30 @@ record RaceRunner(Worker worker, State state, Dice dice) {
      * interrupted too. Returns whether the race has passed.
      */
     boolean runRandomSchedule(Race race) {
-        // An interrupt arrives this many instructions later than requested, so it is subtracted from each moment.
+        // Moments are counted in instructions. An interrupt arrives this many instructions late, so it is requested
+        // earlier.
         int latency = worker.interruptLatency(race.cpus());
-        Profile first = worker.profile(race.path(), race.calls().get(0));
-        int delay = first == null ? 0 : first.draw(dice) - latency;
-        // The moment at which the second call is interrupted; 0 means that it is not.
+        // A profile is the timing of a call without a race. It is null if the call does not run to its end.
+        Profile firstProfile = worker.profile(race.path(), race.calls().get(0));
+        int delay = firstProfile == null ? 0 : firstProfile.draw(dice) - latency;
+        // The moment at which the second call is interrupted and the first call resumes; 0 means never.
         int resume = 0;
         if (race.cpus() == 1 && dice.oneIn(3)) {
-            Profile second = worker.profile(race.path(), race.calls().get(1));
-            if (second != null && (second.runsPatch() || dice.oneIn(4))) {
-                resume = Math.max(1, second.draw(dice) - latency);
+            Profile secondProfile = worker.profile(race.path(), race.calls().get(1));
+            if (secondProfile != null && (secondProfile.runsPatch() || dice.oneIn(4))) {
+                resume = Math.max(1, secondProfile.draw(dice) - latency);
             }
         }
-        return run(race.withTiming(delay, resume), first);
+        return run(race.withTiming(delay, resume), firstProfile);
     }
 
     /**
      * Runs one schedule, and returns whether it has passed.
      *
-     * @param interrupted the timing of the first call when it runs alone, or null if the call does not return then
+     * @param firstProfile the timing of the first call without a race, or null if the call did not run to its end
      */
-    boolean run(Race race, @Nullable Profile interrupted) {
+    boolean run(Race race, @Nullable Profile firstProfile) {
+        // race.path() is the part of the program that comes before the race.
         Outcome outcome = worker.tested().run(race.path(), race.program());
         worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
         worker.count(Counter.SCHEDULES, 1);
@@ -84,14 +94,15 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         }
         Trace.Completion first = outcome.trace().completion(race.firstCallNumber());
         Trace.Completion second = outcome.trace().completion(race.firstCallNumber() + 1);
-        // "Paused" means that the program has run to its end.
-        if (outcome.isPaused() && first != null && second != null && interrupted != null) {
+        // The guest pauses once a program has run to its end without a failure.
+        if (outcome.isPaused() && first != null && second != null && firstProfile != null) {
             countOverlap(race, first, second);
-            addSchedule(race, outcome, interrupted);
+            addSchedule(race, outcome, firstProfile);
         }
         return outcome.failure() == null;
     }
 
+    /** Counts whether the two calls really overlapped, and whether the first call then overtook the second. */
     private void countOverlap(Race race, Trace.Completion first, Trace.Completion second) {
         if (first.overlaps(second)) {
             worker.count(Counter.OVERLAPPED, 1);
@@ -101,12 +112,13 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         }
     }
 
-    private void addSchedule(Race race, Outcome outcome, Profile interrupted) {
+    /** Adds a passed schedule to the job's result, with the code that its racing calls ran. */
+    private void addSchedule(Race race, Outcome outcome, Profile firstProfile) {
         int last = race.firstCallNumber() + race.calls().size() - 1;
         Patch patch = worker.kernels().patch();
         Code code = outcome.trace().code(race.firstCallNumber(), last);
         Reach reach = Reach.of(patch, code, outcome.trace().branches(race.firstCallNumber(), last));
         Code relevant = worker.kernels().hasChangedCode() ? code.within(patch.functions()) : code;
-        worker.result().schedules().add(new Schedule(state, race, reach, relevant, interrupted.length()));
+        worker.result().schedules().add(new Schedule(state, race, reach, relevant, firstProfile.length()));
     }
 }

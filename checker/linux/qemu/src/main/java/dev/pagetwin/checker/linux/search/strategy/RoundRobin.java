@@ -12,8 +12,8 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Combines several sources into one. They take turns, one job at a time, in proportion to their weights. This is smooth
- * weighted round-robin: weights of 2 and 1 give the order A, B, A, and not A, A, B.
+ * Combines several sources of test jobs into one. They take turns, one job at a time, in proportion to their weights.
+ * This is smooth weighted round-robin: weights of 2 and 1 give the order A, B, A, and not A, A, B.
  */
 final class RoundRobin implements Source {
     private static final class Member {
@@ -21,8 +21,8 @@ final class RoundRobin implements Source {
         final Source source;
 
         /**
-         * Grows by the member's weight in each turn. The member with the most credit gets the turn, and loses the total
-         * weight.
+         * Each turn adds every member's weight to its credit. The member with the most credit then gets the turn, and
+         * the sum of all weights is subtracted from its credit.
          */
         int credit;
 
@@ -34,7 +34,7 @@ final class RoundRobin implements Source {
 
     private final List<Member> members = new ArrayList<>();
 
-    /** The source of each job whose result has yet to come, oldest first. */
+    /** The source of each job whose result has yet to come, oldest first. Results come in the order of the jobs. */
     private final Deque<Source> awaitingResult = new ArrayDeque<>();
 
     private @Nullable Source fallback;

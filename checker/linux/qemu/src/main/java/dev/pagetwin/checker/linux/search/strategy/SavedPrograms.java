@@ -20,30 +20,32 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Replays saved counterexamples, each once. */
+/** Creates the jobs that replay saved counterexample files on the kernel under test. Each file runs once. */
 public final class SavedPrograms implements Source {
     private static final int FILES_PER_JOB = 6;
 
+    /** The files to replay, in the order in which they run. */
     private final List<KernelInput> inputs;
-    private final int possible;
+    /** The number of files, including the redundant ones. */
+    private final int totalFiles;
+    /** How many of the inputs have been put into jobs. */
     private int sent;
 
     /**
      * Creates the source. The files run in a random order, since neighbours in a directory are alike.
      *
-     * @param redundant the names of the files to leave out, because others take the same paths through the changed
-     *     functions
+     * @param redundant the names of the files to leave out, because other files take the same paths through the
+     *     functions that the patch changes
      */
     public SavedPrograms(List<KernelInput> counterexamples, Set<String> redundant, Dice dice) {
         this.inputs = dice.shuffled(counterexamples.stream()
                 .filter(input -> !redundant.contains(input.name()))
                 .toList());
-        this.possible = counterexamples.size();
+        this.totalFiles = counterexamples.size();
     }
 
     @Override
     public @Nullable Job next() {
-
         List<KernelInput> batch = inputs.subList(sent, Math.min(inputs.size(), sent + FILES_PER_JOB));
         sent += batch.size();
         return batch.isEmpty() ? null : new Batch(List.copyOf(batch));
@@ -53,19 +55,23 @@ public final class SavedPrograms implements Source {
     record Batch(List<KernelInput> inputs) implements Job {
         @Override
         public void run(Worker worker) {
+            // The base is the kernel without the patch.
             MeteredKernel base = worker.base();
             Replayer replayer = new Replayer(
                     worker.tested().runner(),
                     base == null ? null : base.runner(),
                     worker.kernels().features());
+            // The runner adds each kernel instruction that runs to this set.
             BitSet executed = replayer.runner().coverage();
-            // The guest boots before the coverage is cleared, so that no file is credited with the code of the boot.
+            // Boot the guest now, so that the code of the boot is not attributed to the first file.
             replayer.runner().reset(Call.of(CallType.SETUP));
             for (int i = 0; i < inputs.size() && !worker.shouldStop(); i++) {
+                // Move the coverage so far into the job's result, so that the set then holds only this file's code.
                 worker.result().coverage().or(executed);
                 executed.clear();
                 Replayer.Result result =
                         replayer.replay(inputs.get(i), worker.kernels().patch().functions());
+                // A file's code is kept only if there is no patch, for the index of which files reach which functions.
                 Code code = worker.kernels().hasChangedCode() ? Code.NONE : Code.of(executed);
                 String name = inputs.get(i).name();
                 worker.result().replayed().add(new JobResult.Replayed(name, result.end(), result.message(), code));
@@ -77,14 +83,14 @@ public final class SavedPrograms implements Source {
 
     @Override
     public long possibleTests() {
-        return possible;
+        return totalFiles;
     }
 
     @Override
     public Map<String, Long> testsLeftOut() {
         return new TreeMap<>(Map.of(
                 "counterexamples with no path of their own through the changed functions",
-                (long) possible - inputs.size(),
+                (long) totalFiles - inputs.size(),
                 "counterexamples that the search did not get to",
                 (long) inputs.size() - sent));
     }

@@ -17,15 +17,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Says which {@link Source}s each kind of search has, and how much of the budget each gets.
+ * Says how a search of a real kernel divides its budget among the {@link Source}s, which generate its test jobs.
  *
- * <p>There are two levels of weights. The weight of a {@link Share} is its part of the budget's steps. A share may
- * combine several sources in a {@link RoundRobin}, whose weights divide the share's jobs among them. An empty
+ * <p>There are two levels of weights. The budget is divided among {@link Share}s, in proportion to their weights. A
+ * share may combine several sources in a {@link RoundRobin}, whose weights divide the share's jobs among them. An empty
  * {@code RoundRobin} has no jobs.
  *
- * @param starts start states that together have every valid pair of values
- * @param seeds transitions that are known to enter a changed function, each as the state after its call
- * @param counterexamples the files to replay
+ * <p>The main strategy is the <em>directed search</em>. It tests single calls, and steers towards the code that the
+ * patch changes. One call in one state of memory is a <em>transition</em>.
+ *
+ * @param corpus the results so far, which all sources share
+ * @param starts the initial states of the folio under test. Together they cover each valid pair of properties.
+ * @param seeds transitions that are known to enter a changed function. Each is given as the state after its call.
  * @param dice the random generator, from which each source splits off a generator of its own
  */
 public record SearchPlan(
@@ -35,17 +38,19 @@ public record SearchPlan(
             Set.of(Strategy.RACES, Strategy.FAULT_INJECTION, Strategy.SLOW_PATHS);
 
     /**
-     * Returns the sources of {@code check}. The weights of the ordinary shares add up to 100. The others are special:
+     * Returns the shares of the command {@code check}. The weights of the six ordinary shares add up to 100. Four more
+     * shares are special:
      *
      * <ul>
-     *   <li>The chains have jobs only once the two kernels differ. They then get most of the steps.
-     *   <li>The slow paths have no job most of the time.
-     *   <li>The two shares of paging checks run on top of the budget.
+     *   <li>{@link DifferenceChains} has jobs only once the patched and the unpatched kernel are seen to differ. It
+     *       then gets most of the budget.
+     *   <li>{@link SlowPaths} (hibernation and gigantic pages) has no job most of the time.
+     *   <li>The two shares of paging checks (on reclaim and mlock) are not charged to the budget.
      * </ul>
      *
      * @param chosen the strategies to run
      * @param redundant the names of the counterexamples to leave out
-     * @param changedFiles the files of the patch, relative to the tree
+     * @param changedFiles the files of the patch, relative to the kernel tree
      */
     public List<Share> forCheck(Set<Strategy> chosen, Set<String> redundant, List<String> changedFiles) {
         TransitionPlanner planner = new TransitionPlanner(corpus, dice.split());
@@ -61,12 +66,12 @@ public record SearchPlan(
                 .add(2, new BaseComparisons(planner))
                 .add(1, new OrdinaryFolios(planner))
                 .add(1, TransitionLeakChecks.limited(planner));
-        // Without the directed strategy, this source still finds the transitions that other strategies start from.
+        // This replaces the directed search if that is not chosen. It finds the transitions that other strategies need.
         Source seedsOnly = new RoundRobin()
                 .add(1, new SeedTransitions(planner, seeds))
                 .addFallback(0, DistantStates.untilPatchRuns(planner, starts));
-        // The tests of the ABI's promises to user space come first, so that no slow counterexample can use up their
-        // budget.
+        // With weight 0, the counterexamples run only after all tests of the ABI's promises to user space. So no slow
+        // counterexample can use up the budget of those tests.
         Source replay = new RoundRobin()
                 .add(1, new PromisePrograms(Promise.ALL))
                 .addFallback(0, new SavedPrograms(counterexamples, redundant, dice.split()));
@@ -82,14 +87,17 @@ public record SearchPlan(
         Source chains = isDirected ? new DifferenceChains(planner) : new RoundRobin();
         List<Share> shares = List.of(
                 new Share(Strategy.DIRECTED, 48, isDirected ? directed : seedsOnly),
+                // The next three shares are special.
                 new Share(Strategy.DIRECTED, 120, chains),
                 new Share(Strategy.DIRECTED, 2, isDirected ? new PagingChecks(corpus) : new RoundRobin()),
                 new Share(Strategy.DIRECTED, 50, isDirected ? new PagingChecksOfDifferences(corpus) : new RoundRobin()),
+                // The other ordinary shares.
                 new Share(Strategy.REPLAY, 12, replay),
                 new Share(Strategy.FAULT_INJECTION, 10, faultInjection()),
                 new Share(Strategy.RACES, 10, manySchedules),
                 new Share(Strategy.RACES, 10, manyStates),
                 new Share(Strategy.RANDOM, 10, new RandomPrograms(corpus, starts, dice.split())),
+                // The last special share.
                 new Share(Strategy.SLOW_PATHS, 48, new SlowPaths(corpus, changedFiles, chosenByUser)));
 
         return shares.stream()
@@ -98,8 +106,8 @@ public record SearchPlan(
     }
 
     /**
-     * Returns a share that makes the given transitions. Its weight equals the sum of the ordinary shares of a check, so
-     * it gets half of the steps until all its transitions have run.
+     * Returns an extra share for a check, which tests the given transitions. Its weight equals the sum of the ordinary
+     * shares, so it gets half of the budget until all its transitions have run.
      */
     public Share forGiven(List<State> transitions) {
         return new Share(
@@ -107,14 +115,16 @@ public record SearchPlan(
     }
 
     /**
-     * Returns a share that replays the counterexamples about a changed function. As in {@link #forGiven}, it gets half
-     * of the steps until all of them have run.
+     * Returns an extra share that replays the counterexamples about a changed function. As in {@link #forGiven}, it
+     * gets half of the budget until all of them have run.
      */
     public Share forRelated(List<KernelInput> related) {
         return new Share(Strategy.REPLAY, 100, new SavedPrograms(related, Set.of(), dice.split()));
     }
 
-    /** The sources that build the index of a base, which needs only the code that each call runs. */
+    /**
+     * Returns the shares that build an index: a record of which calls reach which functions of the unpatched kernel.
+     */
     public List<Share> forIndex() {
         TransitionPlanner planner = new TransitionPlanner(corpus, dice.split());
         Source directed = new RoundRobin()
@@ -128,7 +138,10 @@ public record SearchPlan(
                 new Share(Strategy.RANDOM, 10, new RandomPrograms(corpus, starts, dice.split())));
     }
 
-    /** The sources of {@code explore}. With a patch, failures are injected into the calls that reach it. */
+    /**
+     * Returns the shares of the command {@code explore}. With a patch, failures are injected into the calls that reach
+     * it.
+     */
     public List<Share> forExplore(int depth) {
         TransitionPlanner planner = new TransitionPlanner(corpus, dice.split());
         Source everyCall = new RoundRobin()

@@ -8,19 +8,20 @@ import dev.pagetwin.checker.linux.search.Source;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs a {@link LeakCheck} for each transition of the corpus that has no injected failure. */
+/**
+ * Creates the jobs that repeat earlier tests with a check for kernel memory leaks, a {@link LeakCheck}. Such a test is
+ * a <em>transition</em>: one call in one state of memory. Transitions with an injected failure are left out.
+ */
 final class TransitionLeakChecks implements Source {
     private static final int TRANSITIONS_PER_JOB = 12;
 
-    /**
-     * A limited source spends one step of the budget for this many that the other jobs of the directed search have
-     * spent.
-     */
-    private static final int DIRECTED_STEPS_PER_LEAK_STEP = 5;
+    /** A limited source may do one unit of work for every this many units that the tests of transitions have done. */
+    private static final int TEST_WORK_PER_LEAK_WORK = 5;
 
     private final TransitionPlanner planner;
     private final boolean isLimited;
     private final CorpusQueue queue;
+    /** The work of this source's finished jobs, in the same unit as {@code planner.spent()}. */
     private long spent;
 
     private TransitionLeakChecks(TransitionPlanner planner, boolean isLimited) {
@@ -31,8 +32,8 @@ final class TransitionLeakChecks implements Source {
     }
 
     /**
-     * A source that takes at most a sixth of the directed search. One leak check of huge pages costs as much as many
-     * other jobs.
+     * Returns a source that does at most a fifth as much work as the tests of transitions. The limit matters because
+     * one leak check of huge pages costs as much as many other jobs.
      */
     static Source limited(TransitionPlanner planner) {
         return new TransitionLeakChecks(planner, /* isLimited= */ true);
@@ -44,10 +45,11 @@ final class TransitionLeakChecks implements Source {
 
     @Override
     public @Nullable Job next() {
-        if (isLimited && spent * DIRECTED_STEPS_PER_LEAK_STEP > planner.spent()) {
+        if (isLimited && spent * TEST_WORK_PER_LEAK_WORK > planner.spent()) {
             return null;
         }
-        // A batch uses one swap device: the first use of each looks like a leak, which is costly to refute.
+        // All transitions of a job use the same swap device. The first use of a device looks like a leak, and ruling
+        // that out is costly.
         return LeakCheck.of(
                 queue.nextWithSameValueOf(TRANSITIONS_PER_JOB, "swap"),
                 planner.corpus().kernels().features());

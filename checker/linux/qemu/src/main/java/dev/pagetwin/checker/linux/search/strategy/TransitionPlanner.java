@@ -23,20 +23,26 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Chooses the calls that the directed search tests in a state of memory. Its aim is to try each call in states of each
- * kind, while the call still runs the patch.
+ * Chooses which calls to test in a given state of memory. The aim is to try each call in many kinds of state, while the
+ * call still runs the code that the patch changes.
  *
- * <p>The {@link TransitionSource}s share one planner. It remembers how often each call has been planned with each
- * property of a start state, such as {@code folio=pmd}, so that the sources do not repeat each other.
+ * <p>A {@link Move} is a call whose pages are given relative to the folio under test. A {@link Transition} is a move
+ * that was tested in one state. A state begins with a {@link StartState}, which has one <em>value</em> for each
+ * property of the folio, such as {@code folio=pmd}.
+ *
+ * <p>All {@link TransitionSource}s share one planner. It remembers how often each move has been planned with each
+ * value, so that the sources do not repeat each other.
  */
 final class TransitionPlanner {
     /**
-     * A call that is marked as slow costs about as much as this many other calls. So it is kept only one time in this
-     * many.
+     * A call that is marked as slow costs about as much as this many other calls. To make up for that, only one in this
+     * many slow calls is kept.
      */
     private static final int SLOW_CALL_COST = 16;
 
+    /** The results of the search so far. */
     private final Corpus corpus;
+
     private final Dice dice;
 
     /** For each move, how often it was planned with each value of a start state, by the value's id. */
@@ -44,7 +50,7 @@ final class TransitionPlanner {
 
     /** A hash of each state that was passed to {@link #markPlanned}. */
     private final Set<Integer> plannedStateHashes = new HashSet<>();
-    /** The steps of the search's budget that all finished jobs of the directed search have used. */
+    /** See {@link #spent()}. */
     private long spent;
 
     TransitionPlanner(Corpus corpus, Dice dice) {
@@ -74,12 +80,12 @@ final class TransitionPlanner {
         spent += steps;
     }
 
-    /** The steps of all finished jobs of the directed search. */
+    /** Returns the work of all finished jobs of the sources, in steps. A step is the cost of an average call. */
     long spent() {
         return spent;
     }
 
-    /** Plans the moves that have not yet been made in a state. */
+    /** Returns a plan to test these moves in a state. Moves that were already tested in that state are left out. */
     TransitionPlan plan(State state, List<Move> moves, TransitionChecks wanted) {
         List<Move> newMoves = moves.stream()
                 .distinct()
@@ -89,8 +95,9 @@ final class TransitionPlanner {
     }
 
     /**
-     * Returns the checks to use in place of the wanted ones. A search that only builds an index of the kernel's
-     * functions needs just the cheapest checks. Without a patch, the pages are read back after each call.
+     * Returns the checks to use in place of the wanted ones. A search that only builds an index (of which calls reach
+     * which functions) needs just the cheapest checks. Without a patch, the pages are swapped out and read back after
+     * each call.
      */
     private TransitionChecks adjustChecks(TransitionChecks wanted) {
         if (corpus.buildsIndex()) {
@@ -99,8 +106,8 @@ final class TransitionPlanner {
         if (!corpus.kernels().hasChangedCode()) {
             return TransitionChecks.READ_BACK;
         }
-        // A patch that no call reaches may still have changed data that all calls work on. So one plan in four then
-        // reads the pages back after every call.
+        // Even if no call runs the patched code, the patch may have changed data that all calls work on. So in that
+        // case, one plan in four reads the pages back after every call.
         boolean patchIsUnreached =
                 corpus.maxUsefulDistance() == Distance.ELSEWHERE && !corpus.hasRunPatchWithoutInjection();
         return patchIsUnreached && dice.oneIn(4) ? TransitionChecks.READ_BACK : wanted;
@@ -125,15 +132,15 @@ final class TransitionPlanner {
     /**
      * Returns a transition's state, with some values of its start state replaced by the values of {@code target}.
      *
-     * <p>The transition's call should still take the same path in the new state. So each value is adopted at random,
-     * with the chance that the corpus estimates for keeping the path. A value that would make the state invalid is not
-     * adopted.
+     * <p>The transition's call should still take the same path through the patch in the new state. The corpus estimates
+     * how likely that is for each value. A value with an estimate of 30 % is adopted 30 % of the time. A value that
+     * would make the state invalid is never adopted.
      */
     State stateTowards(Transition transition, StartState target) {
         StartState start = transition.from().start();
         List<Dimension.Value> drawnValues = dice.shuffled(target.values());
         drawnValues.removeIf(value -> !dice.withProbability(corpus.chanceToKeepPath(transition, value)));
-        // The new state must keep its own value in each dimension for which no value of the target was drawn.
+        // For each property whose target value was not drawn, the new state must keep the old value.
         List<Dimension.Value> requiredValues = new ArrayList<>(start.values());
         requiredValues.removeIf(value -> drawnValues.contains(target.values().get(value.dimension())));
         // Adopt the drawn values one by one. Skip a value if no valid state has it together with the required values.
@@ -153,8 +160,9 @@ final class TransitionPlanner {
      * Chooses up to {@code count} moves that have run changed code in other states, or have entered a changed function.
      */
     List<Move> movesReachingPatch(State state, int count) {
-        // Calls that have only entered a changed function are offered less and less: always while no changed code
-        // has run, one time in four once some has run, and never once all has run.
+        // Moves that have run changed code always qualify. Moves that have only entered a changed function qualify less
+        // often as the search goes on: always at first, one time in four once some changed code has run, and never once
+        // all of it has run.
         boolean allChangedCodeRan = corpus.maxUsefulDistance() == Distance.AT_PATCH;
         boolean mustRunPatch = allChangedCodeRan || (corpus.hasRunPatchWithoutInjection() && !dice.oneIn(4));
         Distance limit = mustRunPatch ? Distance.AT_PATCH : Distance.IN_CHANGED_FUNCTION;

@@ -12,20 +12,27 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The base class of the sources of the directed search. Their jobs build a state, take a snapshot, and test single
- * calls from there; see {@link TransitionJob}. A subclass says which calls to test in which states.
+ * The base class of the job generators that test single calls. Each job ({@link TransitionJob}) builds a state of
+ * memory in the guest, takes a snapshot, and makes one call after another from that snapshot. A subclass says which
+ * calls to test in which states.
  */
 abstract class TransitionSource implements Source {
     /** How many states a job tests. */
     static final int STATES_PER_JOB = 6;
 
-    /** How many calls to plan in a state. Entering a state costs as much as a few calls; many calls fill a job. */
+    /**
+     * Typical numbers of calls to test in one state. {@code FEW_CALLS} cost about as much as building the state, and
+     * {@code MANY_CALLS} use up the budget of a job.
+     */
     static final int FEW_CALLS = 2, SEVERAL_CALLS = 6, MANY_CALLS = 48;
 
     final TransitionPlanner planner;
+    /** The results of the search so far. */
     final Corpus corpus;
+
     final Dice dice;
-    private long possible;
+    /** See {@link #possibleTests()}. */
+    private long possibleCalls;
 
     TransitionSource(TransitionPlanner planner) {
         this.planner = planner;
@@ -33,10 +40,12 @@ abstract class TransitionSource implements Source {
         this.dice = planner.dice();
     }
 
-    /** Plans the tests of the next job. Returns none if there is no work for now. */
+    /**
+     * Returns the tests of the next job. Each plan is a state with the calls ("moves") to test in it. Empty if idle.
+     */
     abstract List<TransitionPlan> plans();
 
-    /** The steps that the plans of one job share. */
+    /** Returns the budget of one job, in steps. A step is the cost of an average call. */
     long stepsPerJob() {
         return SearchBudget.STEPS_PER_JOB;
     }
@@ -46,8 +55,9 @@ abstract class TransitionSource implements Source {
         List<TransitionPlan> plans =
                 plans().stream().filter(plan -> !plan.moves().isEmpty()).toList();
         for (TransitionPlan plan : plans) {
-            if (planner.markPlanned(plan.state())) {
-                possible += planner.availableMoves(plan.state()).all().size();
+            boolean isNewState = planner.markPlanned(plan.state());
+            if (isNewState) {
+                possibleCalls += planner.availableMoves(plan.state()).all().size();
             }
         }
         return plans.isEmpty() ? null : new TransitionJob(plans, stepsPerJob());
@@ -58,9 +68,9 @@ abstract class TransitionSource implements Source {
         planner.addSpent(result.steps());
     }
 
-    /** The number of calls in the states that this source was the first to test. */
+    /** Returns how many calls are possible, summed over the states that this source was the first to test. */
     @Override
     public long possibleTests() {
-        return possible;
+        return possibleCalls;
     }
 }

@@ -20,15 +20,19 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The part of the directed search that makes small changes to start states. It repeats transitions of the corpus with
- * one dimension of their start state changed.
+ * Repeats earlier tests in slightly different states of memory. An earlier test is a {@link Transition}: one call (a
+ * {@link Move}) in one state.
+ *
+ * <p>A state consists of a {@link StartState} and the calls made since. The start state has one <em>value</em> for each
+ * property of the folio under test, such as {@code folio=pmd} or {@code backing=shared}. This class changes one value
+ * at a time.
  */
 final class VariedStates extends TransitionSource {
     private static final int TRANSITIONS_PER_JOB = 2;
 
     /**
-     * A type of call on one {@link dev.pagetwin.checker.linux.search.Reach#path path} through the patch. Each should be
-     * tried with every value.
+     * A type of call, and a hash of its path through the patched code. The aim is to try each such pair with every
+     * value.
      */
     private record CallOnPath(CallType type, int path) {}
 
@@ -40,7 +44,8 @@ final class VariedStates extends TransitionSource {
 
     VariedStates(TransitionPlanner planner) {
         super(planner);
-        // Transitions with an injected failure are varied too, as long as only they have run the patch.
+        // Transitions with an injected failure are normally left out. They are used only while the patched code has run
+        // in no other way.
         this.queue = CorpusQueue.repeating(
                 planner.corpus(),
                 transition -> transition.hasNoInjectedFailure()
@@ -65,7 +70,7 @@ final class VariedStates extends TransitionSource {
      * <ul>
      *   <li>a simpler state;
      *   <li>a state with a backing or folio size that this type of call has not had yet;
-     *   <li>one state for each of the {@code count} values that {@code tries} has seen least.
+     *   <li>{@code count} states that each have one of the least tried values, according to {@code tries}.
      * </ul>
      */
     private List<TransitionPlan> variations(Transition transition, TryCounts<Dimension.Value> tries, int count) {
@@ -73,7 +78,7 @@ final class VariedStates extends TransitionSource {
         List<Dimension.Value> otherValues = dice.shuffled(Dimension.VALUES);
         otherValues.removeAll(start.values());
         List<Dimension.Value> chosen = new ArrayList<>();
-        // A search that only builds an index of the kernel's functions does not try further folios.
+        // A search that only builds an index (of which calls reach which functions) tries no new backing or folio size.
         Dimension.Value newFolio = corpus.buildsIndex() ? null : takeUntriedFolio(transition, otherValues);
         if (newFolio != null) {
             chosen.add(newFolio);
@@ -82,8 +87,8 @@ final class VariedStates extends TransitionSource {
 
         List<TransitionPlan> plans = new ArrayList<>();
         Move move = transition.move();
-        // The simpler state may lack the fork that created the move's process. So the move is also planned for process
-        // 0, which needs no fork.
+        // The move may be made by a child process, and the simpler state may have lost the fork that created that
+        // child. So the move is also planned for process 0, which always exists at the start.
         plans.add(planner.plan(
                 simplerState(transition),
                 List.of(move.with(Arg.MM, 0), move),
@@ -112,8 +117,8 @@ final class VariedStates extends TransitionSource {
     }
 
     /**
-     * Returns a transition's state with more default values, and without about a third of its earlier moves. Values and
-     * moves that are not needed to reach the patch cost time, and may mask a bug.
+     * Returns a transition's state with more default values, and with a random third of its earlier calls dropped.
+     * Values and calls that are not needed to reach the patch cost time, and may mask a bug.
      */
     private State simplerState(Transition transition) {
         State nearerDefault = planner.stateTowards(transition, StartState.DEFAULT);

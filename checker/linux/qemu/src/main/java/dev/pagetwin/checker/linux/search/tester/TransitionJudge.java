@@ -23,12 +23,18 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the checks that follow a tested call, and adds its {@link Transition} to the job's result. The {@link
- * TransitionTester} has made the call, and chooses one of {@link #addMiss}, {@link #readBack} and {@link
- * #compareKernels}.
+ * Checks the effect of a call that the {@link TransitionTester} has made in a guest. It records the call, its state and
+ * the verdict as a {@link Transition} in the result of the current job. The tester chooses one of three checks:
  *
- * <p>The <em>base</em> is the kernel without the patch. An outcome named {@code ours} is from the kernel under test,
- * and one named {@code theirs} is from the base.
+ * <ul>
+ *   <li>{@link #addMiss} is the cheapest, for a call that ran no code that the patch changes.
+ *   <li>{@link #readBack} swaps the pages out and reads them again.
+ *   <li>{@link #compareKernels} compares everything observable with the <em>base</em>, the kernel without the patch.
+ * </ul>
+ *
+ * <p>An outcome named {@code ours} is from the kernel under test, and one named {@code theirs} is from the base. An
+ * outcome is <em>paused</em> if its program has run to its end without a failure, and the guest waits for more calls. A
+ * transition may have no call: it then tests only the calls that build its state.
  */
 final class TransitionJudge {
     /**
@@ -39,12 +45,12 @@ final class TransitionJudge {
      */
     record MadeCall(Transition transition, AddressSpace after, Outcome outcome, Code code) {}
 
-    /** Stands for the {@link AddressSpace#stateDigest} of the state after a call, where nothing needs that key. */
-    private static final String NO_KEY = "";
+    /** Replaces the digest of the state after a call, where nothing needs that digest. */
+    private static final String NO_DIGEST = "";
 
     private final Worker worker;
 
-    /** The calls that build the state. The snapshot is taken after them. */
+    /** The calls that build the state in which the tested call is made. */
     private final Program stateProgram;
 
     /** The position of the tested call in its program, counted from 1. The call follows those of the state. */
@@ -56,16 +62,16 @@ final class TransitionJudge {
         this.callNumber = callNumber;
     }
 
-    /** Judges the program that should have built the state and has ended early, and records it as a transition. */
+    /** Handles a state whose building has failed or ended early. It is recorded as a transition without a call. */
     void addUnbuiltState(Transition withoutCall, Outcome ours) {
         MeteredKernel base = worker.base();
         Result result = judge(ours, base == null ? null : base.enter(stateProgram));
-        addToResult(withoutCall.withResult(result), Code.NONE, NO_KEY);
+        addToResult(withoutCall.withResult(result), Code.NONE, NO_DIGEST);
     }
 
     /**
-     * Adds the transition of a call that did not run the patch, without examining its effect. An earlier call of the
-     * program may still have run changed code and broken this call. So if that is possible, the base runs the program
+     * Records a call that ran no changed code, without examining its effect on the pages. Still, a call that built the
+     * state may have run changed code, and so have broken this call. If that is possible, the base runs the program
      * too, to look for a regression.
      */
     Outcome addMiss(MadeCall call) {
@@ -73,32 +79,36 @@ final class TransitionJudge {
         boolean mayRegress = Regression.needsRunOnBase(outcome, callNumber)
                 && worker.kernels().patch().isRunBy(outcome.trace().code());
         Result result = judgeWithBaseIf(mayRegress, outcome);
-        addToResult(
-                call.transition.withResult(result == Result.PASSED ? Result.MISSED_PATCH : result), call.code, NO_KEY);
+        Result recorded = result == Result.PASSED ? Result.MISSED_PATCH : result;
+        addToResult(call.transition.withResult(recorded), call.code, NO_DIGEST);
         return outcome;
     }
 
     /**
      * Swaps the pages out after a call and reads them again, which shows lost data, dirty bits and tags.
      *
-     * @param base the base if it is to make the call too, otherwise null. Its run shows which of the code that the
-     *     patch removes the call uses, and whether the pages differ between the kernels
-     * @param needsKey whether to compute the {@link JobResult.TestedTransition#key} of the state after the call
+     * @param base the base, if it should make the call too, otherwise null. Its run shows whether the pages differ
+     *     between the kernels. It also shows the call's path through the code that the patch removes.
+     * @param needsKey whether to compute a digest of the state after the call, by which the search recognises that
+     *     state
      */
     Outcome readBack(MadeCall call, @Nullable MeteredKernel base, boolean needsKey) {
         Transition unjudged = call.transition;
+        // Observing the pages means that the program ends with calls that report each page's state, such as its flags.
         boolean observesPages = unjudged.hasNoCall() || base != null || needsKey;
         Program program = observesPages ? call.after.programWithPageReport() : call.after.program();
         Outcome ours = call.outcome;
-        // The program of a transition without a call has included the read-back already.
+        // Continue the program with the read-back. For a transition without a call, the tester has done that already.
         if (unjudged.hasCall() && ours.isPaused()) {
             ours = worker.tested().resume(stateProgram, program.followedBy(call.after.readBack()));
         }
         // Some outcomes, such as an early end, are a bug only if the base does better.
-        boolean needsVerdictOfBase = Regression.needsRunOnBase(ours, unjudged.hasNoCall() ? 1 : callNumber);
+        int firstCallToJudge = unjudged.hasNoCall() ? 1 : callNumber;
+        boolean needsVerdictOfBase = Regression.needsRunOnBase(ours, firstCallToJudge);
 
         List<PageState> pages = List.of();
         Outcome theirs = null;
+        // The reach says which parts of the patch the call has run.
         Reach reach = unjudged.reach();
         if (observesPages) {
             Behaviour ourView = behaviourOf(program, ours);
@@ -116,7 +126,7 @@ final class TransitionJudge {
 
         Result result = judgeWithBaseIf(needsVerdictOfBase, ours);
         Transition transition = unjudged.withObservations(result, reach, pages, /* foundDifferences= */ List.of());
-        addToResult(transition, call.code, needsKey ? call.after.stateDigest(pages) : NO_KEY);
+        addToResult(transition, call.code, needsKey ? call.after.stateDigest(pages) : NO_DIGEST);
         if (theirs != null && result == Result.PASSED && theirs.isPaused()) {
             addPageDifference(transition, call.after, ours, theirs);
         }
@@ -134,7 +144,7 @@ final class TransitionJudge {
         MeteredKernel.Observed ours = worker.tested().observe(/* earlier= */ null, stateProgram, program);
         MeteredKernel.Observed theirs = base.observe(/* earlier= */ null, stateProgram, program);
         Transition transition = unjudged.withResult(judge(ours.outcome(), theirs.outcome()));
-        // A run that ends early has not read the later observables.
+        // A run that has ended early lacks some observations, so only complete runs are compared.
         if (ours.outcome().isCompleted() && theirs.outcome().isCompleted()) {
             List<Behaviour.Difference> differences = ours.behaviour().differencesFrom(theirs.behaviour());
             Reach reach = unjudged.reach();
@@ -151,7 +161,7 @@ final class TransitionJudge {
     }
 
     /**
-     * Judges an outcome. First the base runs the same program, if {@code wantsBase} is set or the program has failed.
+     * Judges an outcome. If {@code wantsBase} is set or the program has failed, the base first runs the same program.
      */
     private Result judgeWithBaseIf(boolean wantsBase, Outcome ours) {
         MeteredKernel base = wantsBase || ours.failure() != null ? worker.base() : null;
@@ -165,7 +175,8 @@ final class TransitionJudge {
      */
     private Result judge(Outcome ours, @Nullable Outcome theirs) {
         worker.reportFailures(/* earlier= */ List.of(), ours, theirs);
-        if (isSensitive(ours) || (theirs != null && isSensitive(theirs))) {
+        if (mayShowSecurityBug(ours) || (theirs != null && mayShowSecurityBug(theirs))) {
+            // This result keeps the call out of all reports.
             return Result.FAILED_PRIVATELY;
         }
         if (ours.failure() == null && theirs != null) {
@@ -177,18 +188,16 @@ final class TransitionJudge {
         return ours.isPaused() ? Result.PASSED : Result.ABANDONED;
     }
 
-    /** Whether an outcome has a failure that may be a security bug. */
-    private static boolean isSensitive(Outcome outcome) {
+    private static boolean mayShowSecurityBug(Outcome outcome) {
         return outcome.failures().stream().anyMatch(Failure::mayBeSecurityBug);
     }
 
     /**
-     * Adds to a reach what the call ran of the base's code that the patch deletes or replaces.
+     * Extends a call's reach by its path on the base, through the old code that the patch deletes or replaces.
      *
      * @param differs whether the call had another result or left other page states on the base
      */
     private Reach withPathOnBase(Reach reach, Trace baseTrace, boolean differs) {
-
         Code oldCodeRun = baseTrace
                 .code(callNumber, callNumber)
                 .within(worker.kernels().patch().old());
@@ -203,9 +212,9 @@ final class TransitionJudge {
         if (differing.isEmpty() || !Transition.allowComparingKernels(List.of(transition.move()))) {
             return;
         }
-        // The key identifies the pair of states: the state on our kernel, and the pages that a process sees on the
+        // This digest covers both kernels: the state on the kernel under test, and the pages that a process sees on the
         // base.
-        String keyOfBothStates = Digest.of(
+        String digestOfBothStates = Digest.of(
                 after.stateDigest(transition.pages()), baseView.visible().toString());
         worker.result()
                 .pageDifferences()
@@ -213,14 +222,15 @@ final class TransitionJudge {
                         transition.after(),
                         differing,
                         List.copyOf(baseView.ofAnyPage()),
-                        keyOfBothStates,
+                        digestOfBothStates,
                         transition.steps(),
                         transition.ranPatch()));
     }
 
     /**
-     * Returns the properties of the pages after the call, such as their flags. Some properties are read from kernel
-     * structures by the QEMU plugin. These are left out unless the plugin can read the same structures in both kernels.
+     * Returns the properties of the pages after the call, such as their flags. Some properties are invisible to a
+     * process, and our QEMU plugin reads them from kernel structures. These are included only if the plugin can read
+     * the same structures in both kernels.
      */
     private ComparablePages pageProperties(Outcome outcome) {
         ComparablePages properties = ComparablePages.of(outcome.program(), outcome.trace(), callNumber);
@@ -231,10 +241,10 @@ final class TransitionJudge {
      * Adds a transition to the job's result.
      *
      * @param code the kernel code that its call ran
-     * @param key the digest of the state after the call, or {@link #NO_KEY}
+     * @param stateDigest the digest of the state after the call, or {@link #NO_DIGEST}
      */
-    private void addToResult(Transition transition, Code code, String key) {
-        worker.result().transitions().add(new JobResult.TestedTransition(transition, code, key));
+    private void addToResult(Transition transition, Code code, String stateDigest) {
+        worker.result().transitions().add(new JobResult.TestedTransition(transition, code, stateDigest));
         if (transition.hasNoInjectedFailure()) {
             worker.count(Counter.TRANSITIONS, 1);
         }

@@ -22,7 +22,9 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tests single system calls in one state of memory. Jobs use it to make {@link Transition}s.
+ * Tests single calls in one state of memory, on a kernel in QEMU. A call is given as a {@link Move}, which names its
+ * pages relative to the folio under test. The record of one tested call, with its state and verdict, is a {@link
+ * Transition}.
  *
  * <ol>
  *   <li>{@link #enter} builds the state in the guest, and takes a snapshot.
@@ -34,7 +36,7 @@ public final class TransitionTester {
     private final Worker worker;
     private final State state;
 
-    /** The state as the specification predicts it, which gives each call its addresses. */
+    /** The VMAs of the state, as the specification predicts them. They turn a move into a call with real addresses. */
     private final AddressSpace space;
 
     /** The calls that build the state. The snapshot is taken after them. */
@@ -68,9 +70,11 @@ public final class TransitionTester {
         }
         TransitionTester tester = new TransitionTester(worker, state, space);
         Outcome outcome = worker.tested().enter(tester.stateProgram);
+        // The guest pauses once a program has run to its end without a failure.
         if (outcome.isPaused()) {
             return tester;
         }
+        // Record the attempt to build the state as a transition that has no call of its own.
         Program program = space.program(List.of(Move.NO_CALL.call()));
         Transition withoutCall = tester.unjudgedTransition(Move.NO_CALL, program, Reach.NONE, /* steps= */ 0);
         tester.judge.addUnbuiltState(withoutCall, outcome);
@@ -84,8 +88,8 @@ public final class TransitionTester {
     /**
      * Makes a call, checks it, and adds its transition to the job's result.
      *
-     * @return the last outcome on the kernel under test. Null if the call is impossible in this state, if this tester
-     *     has made the same call before, or if the call ended before the failure that it was to suffer
+     * @return the outcome on the kernel under test. Null if the call is impossible in this state, or if this tester has
+     *     made the same call before. Also null if the call's n-th allocation was to fail, but it made fewer than n.
      */
     public @Nullable Outcome test(Move move, TransitionChecks checks) {
         MadeCall call = runCall(move);
@@ -98,7 +102,7 @@ public final class TransitionTester {
             return judge.addMiss(call);
         }
 
-        // The base is the kernel without the patch.
+        // The base is the kernel without the patch. Injected failures and certain calls rule out a comparison with it.
         boolean kernelsAreComparable =
                 Transition.allowComparingKernels(state.moves()) && transition.hasNoInjectedFailure();
         MeteredKernel base = kernelsAreComparable ? worker.base() : null;
@@ -126,7 +130,7 @@ public final class TransitionTester {
             return null;
         }
 
-        // If there is no call to test, the test consists of building the state and reading it back.
+        // Without a call, the test only builds the state, reports its pages, and swaps them out and in again.
         boolean hasNoCall = move.equals(Move.NO_CALL);
         Program program = hasNoCall ? after.programWithPageReport().followedBy(after.readBack()) : after.program();
         Outcome outcome = worker.tested().run(stateProgram, program);
@@ -136,9 +140,10 @@ public final class TransitionTester {
 
         Trace trace = outcome.trace();
         Code code = hasNoCall ? trace.code() : trace.code(callNumber, callNumber);
-        Reach reach = Reach.of(worker.kernels().patch(), code, trace.branches());
-        int steps = (int) (trace.instructions() / SearchBudget.STEP_INSTRUCTIONS);
-        return new MadeCall(unjudgedTransition(move, after.program(), reach, steps), after, outcome, code);
+        Reach patchPartsRun = Reach.of(worker.kernels().patch(), code, trace.branches());
+        int costInSteps = (int) (trace.instructions() / SearchBudget.STEP_INSTRUCTIONS);
+        Transition transition = unjudgedTransition(move, after.program(), patchPartsRun, costInSteps);
+        return new MadeCall(transition, after, outcome, code);
     }
 
     /** Whether a call was to fail at its n-th allocation or I/O, but has returned before it had that many. */

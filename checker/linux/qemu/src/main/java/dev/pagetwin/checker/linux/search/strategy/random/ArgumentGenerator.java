@@ -13,24 +13,30 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import java.util.List;
 
 /**
- * Draws the arguments of a random call other than its pages, for the {@link CallGenerator}. The draws favour arguments
- * that are likely to do something in the current state. Their odds are tuned constants; a value that is listed
- * twice in {@code dice.of} is twice as likely.
+ * Draws the arguments of a call in a random test program, except for its range of pages. The draws favour arguments
+ * that are likely to do something in the current state. The odds are tuned constants; a value that is listed twice in
+ * {@code dice.of} is twice as likely.
  *
  * <p>Every argument is an int: 0 or 1 for a flag, and the position of the name for a choice. {@code call.has(arg)}
  * means that the argument is not at its default. For example, an mmap without {@link Arg#MAP} is anonymous.
+ *
+ * <p>The <em>test range</em> is the {@code memory.pages()} virtual pages that the program may use. In an
+ * <em>unchecked</em> program, the specification does not judge what the program reads, so more calls are allowed.
  *
  * @param memory the specification's state before the call
  * @param shape the random choices that hold for the whole program, such as how many mappings have MTE tags
  */
 record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dice dice, RangeGenerator ranges) {
-    /** The largest test range in which a program maps device memory. */
+    /** Device memory is mapped only if the test range has at most this many pages. */
     private static final int MAX_DEVICE_PAGES = 64;
 
-    /** The large number of children that a {@code fork.idle} call gets now and then. */
+    /** The call {@code fork.idle} forks children that do nothing. Now and then it forks this many. */
     private static final int MANY_CHILDREN = 70;
 
-    /** Draws one argument of a call on {@code range}, whose earlier arguments are set. {@link Arg} describes each. */
+    /**
+     * Draws one argument of a call on {@code range}. The arguments that were drawn earlier are already set in {@code
+     * call}.
+     */
     int draw(Arg arg, Call call, Range range) {
         CallType type = call.type();
         boolean isMmap = type == CallType.MMAP;
@@ -39,7 +45,7 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
             case MAP -> shape.mapWeights().draw(dice);
             case OFF -> ranges.drawFileOffset(vma, range);
             case PROT -> drawProtection(type, vma);
-            // The shape says how many of 4 mmaps ask for PROT_MTE. Other calls ask a third as often.
+            // The shape says how many of 4 mmaps ask for PROT_MTE. An mprotect asks for it a third as often.
             case MTE -> flag(dice.timesOutOf(shape.taggedInFour(), isMmap ? 4 : 12));
             case POPULATE -> flag(dice.oneIn(isMmap ? 8 : 2));
             case NORESERVE -> flag(dice.oneIn(memory.isUnchecked() ? 3 : 20));
@@ -51,7 +57,7 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
             // MREMAP_DONTUNMAP is invalid if the range grows, and for hugetlb pages.
             case DONTUNMAP -> call.has(Arg.GROW) || memory.usesHugetlb() ? 0 : drawUniformly(arg);
             case CHILD -> drawOtherProcess(range.mm());
-            // The number of child processes. logarithmic(n) draws from 1 to n, and favours small numbers.
+            // The number of child processes: usually 1 to 3.
             case COUNT -> dice.oneIn(6) ? MANY_CHILDREN : dice.logUniformUpTo(3);
             case GRANULE -> drawFirstGranule();
             case GRANULES -> drawGranuleCount(call);
@@ -65,9 +71,9 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
             // Whether a userfaultfd registration may replace one for write protection. Some kernels refuse that.
             case ENDS_WP -> flag(vma.has(Vma.Flag.UFFD_WP) && kernel.has(Feature.UFFD_ENDS_WP));
             case ORDER -> drawFolioOrder(type);
-            // Whether smaller folio orders are enabled stays as in the program's setup.
+            // Whether smaller folio orders are enabled too. This keeps the setting with which the program began.
             case SMALLER -> memory.setup().get(arg);
-            // Whether a buffer for tags ends before the tags of the last page.
+            // Whether the buffer that a call copies tags to or from is too short for the last page.
             case CUT -> flag(dice.oneIn(4));
             // The NUMA node, and the system call that migrates the pages to it.
             case NODE -> dice.oneIn(4) ? 0 : 1;
@@ -89,7 +95,7 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
 
     /**
      * Whether an mmap may get {@code MAP_GROWSDOWN}. The specification does not model that flag, so it is only for
-     * programs whose reads are not checked. The mapping must be anonymous and not hugetlb.
+     * unchecked programs. The mapping must be anonymous and not hugetlb.
      */
     private boolean mayGrowDown(Call mmap) {
         return memory.isUnchecked() && !memory.usesHugetlb() && !mmap.has(Arg.MAP);
@@ -104,7 +110,7 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
                 && memory.pages() <= MAX_DEVICE_PAGES;
     }
 
-    /** Whether a mapping may go on for 4 GiB beyond the test range; see {@link Arg#WIDE}. */
+    /** Whether a mapping may be "wide": go on for 4 GiB beyond the end of the test range, to own whole page tables. */
     private boolean mayBeWide(Call call, Range range) {
         return range.end() == memory.pages() && !call.has(Arg.POPULATE) && !call.has(Arg.DEVICE);
     }
@@ -160,8 +166,8 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
     }
 
     /**
-     * Draws a folio order, at most the order in the program's setup. A call of type {@code THP} favours that largest
-     * order, and other calls favour order 0.
+     * Draws a folio order, at most the order with which the program began. The call {@code THP}, which sets the order
+     * for later page faults, favours that largest order. Other calls favour order 0.
      */
     private int drawFolioOrder(CallType type) {
         int largest = memory.setup().get(Arg.ORDER);

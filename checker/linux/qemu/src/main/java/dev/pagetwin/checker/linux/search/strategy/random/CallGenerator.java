@@ -13,17 +13,17 @@ import dev.pagetwin.checker.litmus.syscall.Range;
 import java.util.Set;
 
 /**
- * Draws one call of a random program, for the {@link ProgramGenerator}. The {@link RangeGenerator} draws its pages, and
- * the {@link ArgumentGenerator} its other arguments. The specification may still leave the call undefined in this
- * state.
+ * Draws one call of a random test program, for the {@link ProgramGenerator}. The {@link RangeGenerator} draws the
+ * call's pages, and the {@link ArgumentGenerator} its other arguments. The call is not always usable: the specification
+ * may not define its result in the current state.
  *
  * @param memory the specification's state before the call
  * @param shape the random choices that hold for the whole program, such as how many mappings have MTE tags
  */
 record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dice dice) {
     /**
-     * The arguments that {@link #on} does not draw: the range, which is given, and arguments such as race timing that
-     * other strategies vary.
+     * The arguments that {@link #on} does not draw. The first three are the range, which the caller gives. The others,
+     * such as the timing of a race, keep their defaults here.
      */
     private static final Set<Arg> NOT_DRAWN = Set.of(
             Arg.MM,
@@ -65,10 +65,11 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         if (type == CallType.MMAP && !call.is(Arg.MAP, "shared") && !call.is(Arg.MAP, "private")) {
             call = call.with(Arg.OFF, 0);
         }
-        // Neither device memory nor a file on a disk can have PROT_MTE.
+        // Neither device memory nor a file on a disk can have PROT_MTE. has(arg) means "not the default": an mmap with
+        // MAP is not plain anonymous memory, and a setup with FILE uses a disk instead of a memfd.
         boolean untaggableBacking =
                 call.has(Arg.DEVICE) || (call.has(Arg.MAP) && memory.setup().has(Arg.FILE));
-        // If the kernel lacks a feature that the call needs, that feature may be MTE.
+        // Also drop PROT_MTE if the kernel does not support the call as it is, since MTE may be the missing feature.
         if (untaggableBacking || kernel.missingFeatureFor(memory.setup(), call) != null) {
             return call.with(Arg.MTE, false);
         }

@@ -11,17 +11,22 @@ import dev.pagetwin.checker.litmus.syscall.Range;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 
 /**
- * Adds a drawn call to a {@link ProgramDraft}, together with the calls that make it useful. Most random calls would do
+ * Adds a randomly drawn call to a test program, together with the calls that make it useful. Most random calls would do
  * nothing on their own. For example, {@code UFFDIO_COPY} needs a range that is mapped, empty and registered with
  * userfaultfd.
+ *
+ * @param draft the program so far. Its {@code tryAdd} appends a call and returns true. If the specification does not
+ *     define the call at that place, or the kernel does not support it, {@code tryAdd} drops it and returns false.
  */
 record CallPreparer(ProgramDraft draft, Dice dice) {
     /**
      * Adds a drawn call, or other calls that are more useful in its place.
      *
-     * <p>If the call must fail in this state, it is sometimes added with the error that it must return. If its first
-     * page is unmapped, an mmap usually replaces it. If it is a load or store that the VMA forbids, it is often
-     * preceded by a call that allows the access.
+     * <ul>
+     *   <li>A call that must fail in this state is sometimes added with the error that it must return.
+     *   <li>A call whose first page is unmapped is usually replaced by an mmap.
+     *   <li>A load or store that the VMA forbids is often preceded by a call that allows the access.
+     * </ul>
      */
     void addWithPreparation(Call call) {
         Call withExpectedError = Errors.withDocumentedError(draft.memory(), call);
@@ -69,14 +74,15 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
             case UFFD_CONTINUE -> addUserfaultCall(call, call.range(), "minor");
             case UFFD_PROTECT, UFFD_SCAN -> addInWpMode(call, vma);
             case NUMA_SCAN -> {
-                // NUMA balancing mostly skips a page on the caller's own node, so the pages are first migrated to the
-                // other node.
+                // NUMA balancing mostly skips a page on the caller's own node, 0. So the pages of the previous call are
+                // first migrated to node 1.
                 draft.tryAdd(defaultCallOn(CallType.MIGRATE, draft.accessiblePart(draft.lastRange()))
                         .with(Arg.NODE, 1));
                 draft.tryAdd(call);
             }
             case FORK -> {
-                // The child's process number must be free, so any process with that number exits first.
+                // A program has a fixed set of process numbers. The process that has the child's number must exit
+                // first.
                 draft.tryAdd(Call.of(CallType.EXIT).with(Arg.MM, call.get(Arg.CHILD)));
                 draft.tryAdd(call);
             }
@@ -113,8 +119,8 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
                     draft.memory().vma(userfaultCall.mm(), userfaultCall.va()).has(Vma.Flag.MTE);
             draft.tryAdd(defaultCallOn(CallType.MMAP, range).with(Arg.MTE, sourceTagged));
         } else if (!dice.oneIn(4)) {
-            // MADV_REMOVE also drops the pages from the page cache. A minor fault needs them there, so that mode uses
-            // MADV_DONTNEED.
+            // Prefer MADV_REMOVE, which also drops the pages from the page cache. But a minor fault needs the pages in
+            // the cache, so the mode "minor" always uses MADV_DONTNEED.
             boolean removed = !mode.equals("minor") && draft.tryAdd(defaultCallOn(CallType.REMOVE, range));
             if (!removed) {
                 draft.tryAdd(defaultCallOn(CallType.DONTNEED, range));
@@ -142,7 +148,7 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
         }
     }
 
-    /** Adds a call. If it is undefined, perhaps because it spans VMAs, it is tried again on its first VMA alone. */
+    /** Adds a call. If the draft drops it, perhaps because it spans VMAs, it is tried again on its first VMA alone. */
     private void addOrShorten(Call call) {
         if (!draft.tryAdd(call)) {
             int restOfVma = draft.callGenerator().wholeVma(call).end() - call.va();

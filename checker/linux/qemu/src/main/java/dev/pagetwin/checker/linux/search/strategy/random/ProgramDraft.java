@@ -19,12 +19,14 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A random program while the {@link ProgramGenerator} builds it. The draft runs the specification alongside, and {@link
- * #tryAdd} drops each call that is undefined at its place. So the generator can offer calls without checking them
- * first.
+ * A random test program that the {@link ProgramGenerator} is still building. The draft applies each call to the
+ * specification, and so knows the VMAs at each place. A call is <em>undefined</em> if the specification does not say
+ * what it does in that state. {@link #tryAdd} drops such calls, so the generator need not check its calls first.
  */
 final class ProgramDraft {
+    /** The random choices that hold for the whole program. */
     private final ProgramShape shape;
+
     private final Capabilities kernel;
     private final Dice dice;
     private final List<Call> calls = new ArrayList<>();
@@ -35,7 +37,7 @@ final class ProgramDraft {
     /** The pages of the last call. The next call tends to use the same pages. */
     private Range lastRange = new Range(/* mm= */ 0, /* va= */ 0, /* len= */ 1);
 
-    /** The pages that the end of the program reads back. */
+    /** The virtual pages that the calls have used. The program reads them back at its end. */
     private final BitSet touched = new BitSet();
 
     /** Whether a call since the last mmap, such as a fork, may have made pages shared. */
@@ -48,7 +50,7 @@ final class ProgramDraft {
         this.memory = Memory.initial(setup);
     }
 
-    /** Takes over the calls of the program that is continued. */
+    /** Appends the calls of {@code start}, a program that the random calls are to continue. */
     void beginWith(Program start) {
         for (Call call : start.calls()) {
             Memory after = stateAfter(call);
@@ -70,7 +72,8 @@ final class ProgramDraft {
         }
         if (call.type() == CallType.CHECKED_LOAD) {
             // A checked load compares the pointer's MTE tag with the memory's tag. Without PROT_MTE it is only an
-            // ordinary load, so it is dropped.
+            // ordinary load, so it is dropped. In an unchecked program the specification only guesses the VMAs, so the
+            // load is kept.
             if (!memory.isUnchecked() && !memory.vma(call.mm(), call.va()).has(Vma.Flag.MTE)) {
                 return false;
             }
@@ -95,7 +98,7 @@ final class ProgramDraft {
             mayHaveSharedPages = false;
         }
         if (call.type().takes(Arg.VA)) {
-            // After a call that moves pages, the next call mostly follows them.
+            // If the call moves pages, as mremap does, the next call mostly uses their new address.
             boolean followsMove = call.type().takes(Arg.TO) && !dice.oneIn(4);
             lastRange = followsMove ? call.destination() : call.range();
             touched.set(lastRange.va(), accessiblePart(lastRange).end());

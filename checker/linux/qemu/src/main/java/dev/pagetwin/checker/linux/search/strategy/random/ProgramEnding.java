@@ -17,20 +17,26 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma;
  */
 record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
     /**
-     * Ends the program, and returns it. Sometimes the last pages used are swapped out. Then each process reads back its
-     * pages, if the specification judges this program's reads. Last, each process checks the accounting of mlock or
-     * hugetlb, if the program has used them.
+     * Ends the program, and returns it. The ending has up to three parts:
+     *
+     * <ol>
+     *   <li>Sometimes the pages of the last call are swapped out.
+     *   <li>Each process reads back the pages that the program has used.
+     *   <li>If the program has used mlock or hugetlb, each process checks the kernel's count of such pages.
+     * </ol>
      */
     Program finish() {
         if (draft.memory().isUnchecked()) {
-            // The specification does not judge the reads of this program, so nothing is read back.
+            // "Unchecked" means that the specification does not judge what the program reads. So nothing is read back.
             draft.forgetTouchedPages();
         } else if (dice.oneIn(shape.hasLargeRange() ? 6 : 2)) {
+            // Swapping is rarer in a program whose address range is large enough for PMD mappings.
             swapOut(draft.lastRange());
         }
         boolean locksPages = draft.hasCallOfType(CallType.MLOCK);
-        // VMLCK compares the count of locked pages with the specification. For an unchecked program or hugetlb pages,
-        // MUNMAP_ALL is used instead, which unmaps everything.
+        // VMLCK compares the count of locked pages with the specification's count. That does not cover unchecked
+        // programs or hugetlb pages. They use MUNMAP_ALL, which unmaps everything and returns how much is still
+        // counted.
         CallType accountingCheck =
                 draft.memory().isUnchecked() || draft.memory().usesHugetlb() ? CallType.MUNMAP_ALL : CallType.VMLCK;
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
@@ -89,7 +95,8 @@ record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
         }
         draft.tryAdd(defaultCallOn(CallType.READ, range));
         if (draft.memory().setup().has(Arg.TRACKING)) {
-            // With TRACKING, userfaultfd also write-protects unpopulated pages. Ask pagemap which pages are protected.
+            // This program's userfaultfd also write-protects unpopulated pages. Ask pagemap how many pages are
+            // protected.
             draft.tryAdd(defaultCallOn(CallType.UFFD_PROTECTED, range));
         }
     }

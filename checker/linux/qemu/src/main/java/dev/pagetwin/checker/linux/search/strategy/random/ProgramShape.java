@@ -13,18 +13,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The random choices that hold for the whole of one program of the {@link ProgramGenerator}. Drawing them once makes
- * programs differ from each other more than independent draws for each call would. In {@code dice.of}, a value that is
- * listed twice is twice as likely.
+ * The random choices that hold for the whole of one random test program, such as how many of its mappings have MTE
+ * tags. If each call drew these anew, all programs would have much the same mix. Drawing them once makes the programs
+ * differ. In {@code dice.of}, a value that is listed twice is twice as likely.
  *
- * @param hasLargeRange whether the addresses that the program uses are enough for PMD mappings
- * @param wide whether a mapping at the end of those addresses goes on for 4 GiB; see {@link Arg#WIDE}
- * @param mapsFile whether the program maps its file
+ * @param hasLargeRange whether the range of addresses that the program uses is large enough for PMD mappings
+ * @param wide whether a mapping that reaches the end of that range goes on for another 4 GiB
+ * @param mapsFile whether the program maps a file. Each program has one file that it can use.
  * @param mapWeights how often an mmap is anonymous, shared, private or droppable
  * @param usesGuests whether KVM guests access the pages
  * @param taggedInFour out of four mappings, how many have {@code PROT_MTE}
  * @param storesFewValues whether the program stores few different values, so that KSM can merge its pages
- * @param wholeFoliosInEight out of eight ranges, how many have the size of a folio
+ * @param wholeFoliosInEight out of eight calls, how many cover as many pages as a large folio has
  */
 record ProgramShape(
         boolean hasLargeRange,
@@ -35,13 +35,13 @@ record ProgramShape(
         int taggedInFour,
         boolean storesFewValues,
         int wholeFoliosInEight) {
-    /** The most pages that one access uses. */
+    /** The most pages that one read or write covers. */
     static final int MAX_ACCESS = 32;
 
-    /** The limit in a large range, where longer accesses would only cost time. */
+    /** Replaces {@link #MAX_ACCESS} in a program with a large range, where longer accesses would only cost time. */
     private static final int MAX_ACCESS_IF_LARGE = 4;
 
-    /** A program with more pages than this has a {@link #hasLargeRange}. */
+    /** An address range with more pages than this counts as large. */
     private static final int MAX_SMALL_RANGE = 256;
 
     /**
@@ -59,10 +59,11 @@ record ProgramShape(
     }
 
     /**
-     * Draws the shape of a program. The program continues {@code start}, so the features that {@code start} uses become
-     * likely.
+     * Draws the shape of a program that begins with the calls of {@code start}. The features that {@code start} uses
+     * become likely.
      */
     static ProgramShape draw(Program start, Dice dice) {
+        // The setup holds the program's settings. setup.has(arg) means that a setting is not at its default.
         Call setup = start.setup();
         boolean hasLargeRange = setup.get(Arg.PAGES) > MAX_SMALL_RANGE;
         boolean wide = drawWide(start, dice);
@@ -80,7 +81,8 @@ record ProgramShape(
         boolean alwaysTagged = taggedInFour == 4;
         boolean storesFewValues = dice.oneIn(alwaysTagged ? 8 : 2);
         int wholeFoliosInEight = 0;
-        if (setup.has(Arg.ORDER)) {
+        boolean usesLargeFolios = setup.has(Arg.ORDER);
+        if (usesLargeFolios) {
             wholeFoliosInEight = hasLargeRange ? dice.of(7, 5, 7) : dice.of(2, 5, 7);
         }
         return new ProgramShape(
@@ -98,14 +100,16 @@ record ProgramShape(
         if (start.uses(Arg.WIDE)) {
             return true;
         }
-        if (start.setup().has(Arg.LOW)) {
+        boolean startsAtAddressZero = start.setup().has(Arg.LOW);
+        if (startsAtAddressZero) {
             return false;
         }
         return dice.oneIn(start.setup().has(Arg.HUGETLB) ? 4 : 10);
     }
 
     private static int drawFileWeight(Program start, Dice dice) {
-        if (start.setup().has(Arg.FILE)) {
+        boolean fileIsOnDisk = start.setup().has(Arg.FILE);
+        if (fileIsOnDisk) {
             return MOSTLY_FILES;
         }
         if (start.uses(Arg.MAP)) {
@@ -115,7 +119,8 @@ record ProgramShape(
     }
 
     private static MapWeights drawMapWeights(Call setup, int fileWeight, Dice dice) {
-        if (setup.is(Arg.FILE, "text")) {
+        boolean fileIsExecutable = setup.is(Arg.FILE, "text");
+        if (fileIsExecutable) {
             return MapWeights.MOSTLY_PRIVATE_FILE;
         }
         int anonymous = 12;
@@ -131,10 +136,11 @@ record ProgramShape(
     }
 
     /**
-     * Draws the weight of each type of call, indexed by its ordinal. The {@code favoured} types get a high weight. Slow
-     * calls never do, and calls by a KVM guest only if the program has a guest.
+     * Draws the weight of each type of call, indexed by its ordinal. The {@code favoured} types get a high weight, with
+     * two exceptions: slow calls, and calls by a KVM guest in a program that has no guest.
      */
     int[] drawCallWeights(Call setup, List<CallType> favoured, Capabilities kernel, Dice dice) {
+        // A call's weight can depend on properties of the program, such as whether it uses hugetlb.
         Set<Condition> conditions = Condition.of(setup, kernel.pmdOrder(), mapsFile, storesFewValues, wide);
         if (usesGuests) {
             conditions.add(Condition.GUEST);

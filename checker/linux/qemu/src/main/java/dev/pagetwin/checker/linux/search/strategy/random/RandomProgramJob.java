@@ -24,12 +24,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The job of {@link RandomPrograms}. It generates one program from each state, runs them all with a leak check, and
- * compares each with the base, the kernel without the patch.
+ * Generates and runs a few random test programs, one from each given state of memory. It checks them for kernel memory
+ * leaks, and compares each with the <em>base</em>, the kernel without the patch. {@link RandomPrograms} creates these
+ * jobs.
  *
  * @param from the states in which the programs begin
  * @param favoured the types of call that the programs make more often
- * @param cpus the guest's CPUs. The guest with two also poisons free pages, and charges kernel memory.
+ * @param cpus the number of CPUs of the guest, 1 or 2. With two, the guest also poisons free pages, and charges kernel
+ *     memory to the cgroup.
  */
 record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, long seed) implements Job {
     /** The state in which a program begins, and the number of calls that build it. */
@@ -45,8 +47,8 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
             AddressSpace space = AddressSpace.of(kernel, state);
             if (space != null) {
                 Program start = space.program();
-                // On two CPUs, SLOW_IO is switched off, so that I/O runs concurrently with the program. The tests of
-                // single calls never cover that.
+                // With SLOW_IO, I/O advances only while the program waits. On two CPUs it is switched off, so that I/O
+                // runs concurrently with the program. The search's tests of single calls never cover that case.
                 Call setup = cpus == 1
                         ? start.setup()
                         : Race.onCpus(start.setup(), cpus).with(Arg.SLOW_IO, false);
@@ -76,6 +78,7 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
         int lastCheckedCall = outcome.judgedCalls();
         // Calls are numbered from 1.
         for (int call = start.callCount + 1; call <= lastCheckedCall; call++) {
+            // A state is a list of calls, each wrapped in a Move. GIVEN means that the call keeps its own page numbers.
             Move onExactPages = Move.of(outcome.program().calls().get(call - 1), CallTable.Part.GIVEN);
             state = state.then(onExactPages);
             Code code = outcome.trace().code(call, call);
@@ -89,21 +92,22 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
     }
 
     /**
-     * Looks for a regression: something that works only on the base. The comparison uses a guest with one CPU,
-     * since only there must two kernels agree; see {@link Compatibility#comparableCalls}.
+     * Looks for a regression: something that works only on the base. The comparison always uses a guest with one CPU,
+     * because with two CPUs the kernels need not agree; see {@link Compatibility#comparableCalls}.
      */
     private static void compareWithBase(Worker worker, Outcome outcome) {
         MeteredKernel base = worker.base();
+        // Undo the settings for two CPUs. KMEM is the charging of kernel memory.
         Call setup = outcome.program().setup().with(Arg.CPUS, 1).with(Arg.KMEM, false);
         Program program = new Program(setup, outcome.program().calls());
         if (base != null && Regression.needsRunOnBase(outcome, /* first= */ 1)) {
-            Outcome theirs = base.runner().run(program);
-            // The given outcome comes from a batch, where other programs ran first. If it shows a regression, the
-            // program runs again alone to confirm it.
-            boolean seemsToRegress = Regression.findBetween(theirs, outcome) != null;
-            Outcome ours = seemsToRegress ? worker.tested().runner().run(program) : outcome;
-            worker.reportFailures(/* earlier= */ List.of(), ours, /* theirs= */ null);
-            worker.checkForRegression(ours, theirs);
+            Outcome unpatched = base.runner().run(program);
+            // Other programs ran before this one in the same boot, and may have affected its outcome. So an apparent
+            // regression is confirmed by running the program again alone.
+            boolean seemsToRegress = Regression.findBetween(unpatched, outcome) != null;
+            Outcome patched = seemsToRegress ? worker.tested().runner().run(program) : outcome;
+            worker.reportFailures(/* earlier= */ List.of(), patched, /* theirs= */ null);
+            worker.checkForRegression(patched, unpatched);
         }
     }
 }

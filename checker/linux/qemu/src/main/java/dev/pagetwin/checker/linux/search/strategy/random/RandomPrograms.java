@@ -30,13 +30,14 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Plans long random programs, with arbitrary ranges and values. A {@link RandomProgramJob} generates and runs them.
+ * Creates the jobs that run long random test programs. Each {@link RandomProgramJob} generates and runs a few programs.
  *
- * <p>Half of the programs begin in a state that the {@link Corpus} has found interesting, and favour the type of call
- * that was tested there. The others begin in a bare {@link StartState}.
+ * <p>The {@link Corpus} holds the search's interesting tests of single calls. Such a test is a {@link Transition}: one
+ * call (a {@link Move}) in one state of memory. Half of the programs begin in the state of a transition, and favour its
+ * type of call. The others begin in a {@link StartState}: a folio in some initial condition, with no further calls.
  *
- * <p>If a call of a random program reaches new code, a later job tests that call on its own, as a {@link Transition}.
- * This puts the call into the corpus, where the other strategies find it.
+ * <p>If a call of a random program reaches new code, a later job tests that call on its own. This makes it a transition
+ * of the corpus, where the rest of the search finds it.
  */
 public final class RandomPrograms implements Source {
     private static final int PROGRAMS_PER_JOB = 4;
@@ -58,8 +59,8 @@ public final class RandomPrograms implements Source {
     /** The calls that wait to be repeated as transitions. Each is given as a state whose last move is the call. */
     private final Deque<State> promisingCalls = new ArrayDeque<>();
 
-    /** How many batches have been planned. */
-    private int batches;
+    /** How many jobs with random programs have been created. */
+    private int programJobs;
 
     public RandomPrograms(Corpus corpus, List<StartState> starts, Dice dice) {
         this.corpus = corpus;
@@ -94,15 +95,18 @@ public final class RandomPrograms implements Source {
         // Programs with zswap come last (false sorts before true). Once zswap has been on, the kernel reads no large
         // folio from swap, which would weaken the later programs.
         from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
-        batches++;
-        // Every fourth job of a source gets two CPUs. Doubling the job's number makes that every other job here.
+        programJobs++;
+        // cpusForJob() gives two CPUs to every fourth job. Doubling the job's number makes that every other job here. A
+        // search that only builds an index (of which calls reach which functions) always uses one CPU.
         int cpus = corpus.buildsIndex()
                 ? 1
-                : SearchBudget.cpusForJob(2 * batches, corpus.kernels().features());
+                : SearchBudget.cpusForJob(2 * programJobs, corpus.kernels().features());
         return new RandomProgramJob(from, List.copyOf(favoured), cpus, dice.nextSeed());
     }
 
-    /** Returns a state whose start state has these values, or the same state if no valid start state has them. */
+    /**
+     * Returns {@code state} with other properties, such as {@code swap=zram}, or unchanged if that would be invalid.
+     */
     private State withValuesIfValid(State state, List<Dimension.Value> values) {
         StartState varied = corpus.validStartStates().nearestWith(state.start(), values);
         return new State(Objects.requireNonNullElse(varied, state.start()), state.moves());
@@ -126,8 +130,8 @@ public final class RandomPrograms implements Source {
     }
 
     /**
-     * Queues the calls that have run new code, or were the first of their type to run the patch. The calls with the
-     * most new code come first.
+     * Queues the calls that have run new code, or were the first of their type to run code that the patch changes. The
+     * calls with the most new code come first.
      */
     @Override
     public void learn(Job job, JobResult result) {

@@ -23,7 +23,7 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
      */
     private static final int MAX_UNIFORM_PAGES = 128;
 
-    /** How often a destination is drawn at most, to find one that does not overlap the source. */
+    /** The most attempts to draw a destination that does not overlap the source. */
     private static final int DESTINATION_ATTEMPTS = 6;
 
     /** Draws the range of a call, mostly in the process and on the pages of the previous call. */
@@ -53,7 +53,8 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         // The shape says how many of 8 calls cover a whole folio. A load or store does so a third as often.
         int outOf = type.isMemoryAccess() ? 3 * 8 : 8;
         if (type == CallType.COLLAPSE || dice.timesOutOf(shape.wholeFoliosInEight(), outOf)) {
-            len = 1 << memory.setup().get(Arg.ORDER);
+            int folioOrder = memory.setup().get(Arg.ORDER);
+            len = 1 << folioOrder;
         }
         // These calls touch each of their pages, so the shape limits their length.
         if (type.isMemoryAccess() || type == CallType.UFFD_COPY) {
@@ -116,8 +117,8 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
     }
 
     /**
-     * Draws the file offset of an mmap. Usually a range that maps a file keeps its offset, and any other range gets its
-     * page number as the offset.
+     * Draws the file offset of an mmap on {@code range}, in pages. {@code vma} is what is mapped there now. If that is
+     * a file, its offset is usually kept. Otherwise the offset is usually the range's own page number.
      */
     int drawFileOffset(Vma vma, Range range) {
         if (dice.oneIn(6)) {
@@ -148,7 +149,7 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         if (va <= 0 || va >= memory.pages()) {
             return false;
         }
-        // advanced(n) gives the attributes that the same VMA has n pages further on, without the flags of single PTEs.
+        // pagesFurtherOn(n) adds n to the file offset. Even with n = 0, it drops the flags that belong to single PTEs.
         Vma actual = memory.vma(mm, va).pagesFurtherOn(0);
         Vma ifContinued = memory.vma(mm, va - 1).pagesFurtherOn(1);
         return actual.equals(ifContinued);

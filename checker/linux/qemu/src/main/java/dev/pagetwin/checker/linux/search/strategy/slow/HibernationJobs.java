@@ -20,13 +20,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Lists the hibernation tests for {@link SlowPaths}. Each builds a state with MTE tags, hibernates, resumes and reads
- * the pages back.
+ * Lists the hibernation tests for {@link SlowPaths}. Each test builds a state with MTE tags, hibernates, resumes and
+ * reads the pages back.
+ *
+ * <p>A {@link StartState} describes the folio under test. It has one value for each <em>dimension</em>: for example,
+ * the dimension {@code folio} has values such as {@code small} and {@code pmd}.
  */
 record HibernationJobs(Capabilities kernel, ValidStartStates validStartStates) {
     /**
-     * One hibernation has an injected failure, and this is the number of the allocation that fails. The number is meant
-     * to hit the allocation of a buffer for saved tags.
+     * In one test, the n-th allocation of the hibernation fails, and this is n. It is chosen so that the failure hits a
+     * buffer for saved tags.
      */
     private static final int FAILING_TAG_BUFFER = 8;
 
@@ -41,13 +44,14 @@ record HibernationJobs(Capabilities kernel, ValidStartStates validStartStates) {
      * Returns all jobs. The budget lets only the first few run, so the order matters:
      *
      * <ol>
-     *   <li>The fixed programs that need the larger guest, among the tests of the {@link Promise}s (the kernel's
-     *       guarantees to user space). These programs have many kinds of page.
+     *   <li>The hand-written tests of the {@link Promise}s (the kernel's guarantees to user space) that need a guest
+     *       with more RAM. These programs have many kinds of page.
      *   <li>One program for each start state with tags.
      * </ol>
      *
-     * <p>A check for memory leaks follows each of the first three start states. These checks run a hibernation
-     * with a failing allocation, a normal hibernation, and a hibernation whose image does not fit into swap.
+     * <p>Three checks for memory leaks are inserted, one after each of the first three start states. They test a
+     * hibernation with a failing allocation, a normal hibernation, and a hibernation whose image does not fit into
+     * swap.
      */
     List<SlowJob> inOrderOfValue() {
         List<SlowJob> jobs = new ArrayList<>();
@@ -80,9 +84,10 @@ record HibernationJobs(Capabilities kernel, ValidStartStates validStartStates) {
     }
 
     /**
-     * Returns start states with MTE tags. Each is the default state, changed to have one value of the {@link
-     * #DIMENSIONS}. A dimension lists its least usual values last, and these should be tested first. So the last values
-     * of all dimensions come first, then their last values but one, and so on.
+     * Returns start states with MTE tags. Each is the default state with one of the {@link #DIMENSIONS} changed.
+     *
+     * <p>Unusual values should be tested first, and a dimension lists them last. So the values are ordered from the
+     * end: two dimensions with the values (a1, a2, a3) and (b1, b2) give the order a3, b2, a2, b1, a1.
      */
     private Set<StartState> statesWithTags() {
         List<Dimension.Value> values = new ArrayList<>();

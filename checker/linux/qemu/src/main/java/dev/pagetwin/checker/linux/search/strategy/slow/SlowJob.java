@@ -14,7 +14,12 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 
-/** The job of {@link SlowPaths}: it runs whole programs on the larger guest that they ask for. */
+/**
+ * Runs test programs that are slow and need a guest with more RAM. {@link SlowPaths} creates these jobs.
+ *
+ * @param path the kernel feature that the programs test: hibernation or gigantic pages
+ * @param checksLeaks whether each program is also checked for kernel memory leaks
+ */
 record SlowJob(SlowPath path, List<Program> programs, boolean checksLeaks) implements Job {
     static final Call HIBERNATE = Call.of(CallType.HIBERNATE);
 
@@ -33,26 +38,27 @@ record SlowJob(SlowPath path, List<Program> programs, boolean checksLeaks) imple
      * Checks a run for a regression against the unpatched kernel, and counts it. The report lists hibernation as a
      * {@link Promise}, a guarantee to user space, so each resume counts as a test of that promise.
      */
-    private void compareAndCount(Worker worker, Outcome ours) {
-        worker.checkForRegression(ours);
-        // The run has ended early for a reason that is no bug, such as a lack of memory. It is not counted.
-        if (ours.whyAbandoned() != null) {
+    private void compareAndCount(Worker worker, Outcome outcome) {
+        worker.checkForRegression(outcome);
+        if (outcome.whyAbandoned() != null) {
+            // The run has ended early for a reason that is no bug, such as a lack of memory. It is not counted.
             return;
         }
-        boolean hibernates = ours.program().calls().contains(HIBERNATE);
-        boolean resumed = hibernates && hasResumed(ours);
+        boolean hibernates = outcome.program().calls().contains(HIBERNATE);
+        boolean resumed = hibernates && hasResumed(outcome);
         worker.count(Counter.SLOW_PROGRAMS, 1);
         worker.count(CounterGroup.PROMISE, Feature.HIBERNATION.text(), resumed ? 1 : 0);
         if (hibernates) {
             worker.count(
                     CounterGroup.BROKEN_PROMISE,
                     Feature.HIBERNATION.text(),
-                    ours.failures().size());
+                    outcome.failures().size());
         }
     }
 
     /** Whether a program's hibernate call has returned 0, and nothing has failed. */
     private static boolean hasResumed(Outcome outcome) {
+        // Calls are numbered from 1.
         int callNumber = outcome.program().calls().indexOf(HIBERNATE) + 1;
         Trace.Completion hibernation = outcome.trace().completion(callNumber);
         return outcome.failure() == null

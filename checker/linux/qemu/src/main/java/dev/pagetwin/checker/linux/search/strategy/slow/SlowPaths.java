@@ -28,33 +28,42 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tests the two features that need a guest with more memory, and where one test costs as much as hundreds of calls:
+ * Creates the test jobs for two kernel features, the <em>slow paths</em>. Both need a guest with more memory, and one
+ * test of either costs as much as hundreds of calls:
  *
  * <ul>
  *   <li>Hibernation, with the tests of {@link HibernationJobs}.
  *   <li>Gigantic pages, by repeating the calls that the search has made on hugetlb pages.
  * </ul>
  *
- * <p>Such a {@link SlowPath} is tested in full if the user has asked for it, there is no patch, or the patch changes
- * one of its source files. Otherwise it may get one trial job, if a changed function has still not run when the search
- * has used its usual budget. If the trial runs changed code that nothing else has run, the path is then tested in full.
+ * <p>A {@link SlowPath} is tested in full if the user has asked for it, if there is no patch, or if the patch changes
+ * one of the path's source files.
+ *
+ * <p>Otherwise the path gets at most one job, as a <em>trial</em>. The trial runs only if the search has spent its
+ * usual budget, and a function that the patch changes has still not run. If the trial runs changed code that nothing
+ * else has run, the path is then tested in full.
  */
 public final class SlowPaths implements Source {
     /** The most programs with gigantic pages in one job. */
     private static final int GIGANTIC_PER_JOB = 8;
 
+    /** The results of the whole search so far. */
     private final Corpus corpus;
+
     private final Capabilities kernel;
     private final LargeGuestPrograms largeGuestPrograms;
-    /** How much budget the rest of the search spends before the first slow job. */
+    /** The first slow job waits until the search has done this much work. A step is the cost of an average call. */
     private final long stepsBeforeStart;
 
     private final Set<SlowPath> testedInFull = EnumSet.noneOf(SlowPath.class);
-    /** The other paths that the kernel has, until they have had their one trial job. */
+    /** The paths that the kernel supports, that are not tested in full, and that have not had their trial. */
     private final Deque<SlowPath> awaitingTrial = new ArrayDeque<>();
     /** The hibernation jobs that have not started, the most valuable first. */
     private final Deque<SlowJob> hibernations = new ArrayDeque<>();
-    /** The tested calls on hugetlb pages that have yet to be repeated with gigantic pages. */
+    /**
+     * The earlier tests of single calls ("transitions") on hugetlb pages that are yet to be repeated with gigantic
+     * pages.
+     */
     private final CorpusQueue hugetlbTransitions;
     /** The paths that have a job in progress. */
     private final Set<SlowPath> running = EnumSet.noneOf(SlowPath.class);
@@ -144,7 +153,7 @@ public final class SlowPaths implements Source {
     public void learn(Job job, JobResult result) {
         SlowJob finished = (SlowJob) job;
         Code changed = corpus.kernels().patch().changed();
-        // The counter has only the programs that were not abandoned.
+        // SLOW_PROGRAMS counts the programs that did not end early, so the rest are the abandoned ones.
         abandonedPrograms += finished.programs().size() - result.statistics().get(Counter.SLOW_PROGRAMS);
         Code changedCodeRun = Code.of(result.coverage()).within(changed);
         boolean ranNewChangedCode = changedCodeRun.countRunsNotCoveredBy(coverageBeforeLastJob) > 0;
@@ -153,6 +162,7 @@ public final class SlowPaths implements Source {
         }
         running.remove(finished.path());
         boolean hibernatedWithoutLeakCheck = finished.path() == SlowPath.HIBERNATION && !finished.checksLeaks();
+        // Each successful resume is counted under PROMISE, the group of counters for the kernel's ABI guarantees.
         long resumesSoFar = corpus.total().statistics().get(CounterGroup.PROMISE, Feature.HIBERNATION.text());
         if (hibernatedWithoutLeakCheck && result.failures().isEmpty() && resumesSoFar == 0) {
             // The kernel neither failed nor resumed, so further hibernations would be wasted.
