@@ -21,8 +21,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Older kernels are one package. Newer ones have the image in {@code linux-binary}, the modules in
  * {@code linux-modules} and the config in {@code linux-base}. The word after {@code linux-} is the package's
- * <em>kind</em>. If the user's packages lack a part, this class looks for a <em>sibling</em> of the first package: a
- * file in the same directory whose name differs only in the kind.
+ * <em>kind</em>.
+ *
+ * <p>The user need not name every package. Given {@code linux-binary-X.deb}, this class also looks for its
+ * <em>siblings</em> in the same directory, such as {@code linux-modules-X.deb}.
  */
 final class KernelPackages {
     /** Matches a package's file name up to the release: {@code linux-binary-} in {@code linux-binary-7.2...deb}. */
@@ -33,7 +35,9 @@ final class KernelPackages {
     private static final Predicate<String> CONFIG = name -> name.matches("config(-\\d.*)?");
 
     private final KernelCache cache;
+    /** The first package that the user has named. The names of the siblings are derived from its name. */
     private final Path firstPackage;
+    /** For each .deb file, the directory into which it was unpacked. */
     private final Map<Path, Path> directoryByPackage = new LinkedHashMap<>();
 
     KernelPackages(KernelCache cache, List<Path> packages) {
@@ -47,8 +51,8 @@ final class KernelPackages {
     }
 
     /**
-     * Unpacks a package, and returns its directory. The directory is named by a hash of the package, so it is never
-     * replaced while another run boots from it.
+     * Unpacks a package into the cache, and returns its directory. The directory's name is a hash of the package. So a
+     * changed package gets a new directory, and does not replace files from which another run of pagetwin is booting.
      */
     static Path unpack(KernelCache cache, Path archive) {
         Path root = cache.ownKernelsDirectory().resolve(Digest.of(Directories.readBytes(archive)));
@@ -62,8 +66,10 @@ final class KernelPackages {
     }
 
     /**
-     * Keeps the image, the config and the needed modules of a stock kernel, whose packages are all unpacked in one
-     * directory.
+     * Copies the files that are needed to boot one of Debian's kernels into the directory {@code to}: the image, the
+     * config and a few modules.
+     *
+     * @param root the directory into which all packages of the kernel were unpacked
      */
     static void keepBootFiles(KernelCache cache, Path root, String release, Path to) throws IOException {
         Path image = files(root, IMAGE)
@@ -85,9 +91,9 @@ final class KernelPackages {
     }
 
     Path image() {
-        Path root = packageWith(IMAGE, "binary", "binary-unsigned");
+        Path root = findPackageWith(IMAGE, /* siblingKinds...= */ "binary", "binary-unsigned");
         if (root == null) {
-            throw missing("kernel image", "binary");
+            throw missing("kernel image", /* kind= */ "binary");
         }
         return files(root, IMAGE).findFirst().orElseThrow();
     }
@@ -95,37 +101,39 @@ final class KernelPackages {
     /** The directory below which the modules are. Null if the kernel is a single package without modules. */
     @Nullable
     Path modules() {
-        Path root = packageWith(MODULE, "modules");
+        Path root = findPackageWith(MODULE, /* siblingKinds...= */ "modules");
         if (root == null && !isSinglePackage()) {
-            throw missing("modules", "modules");
+            throw missing("modules", /* kind= */ "modules");
         }
         return root;
     }
 
+    /** The kernel's config file, or null if no package has one. */
     @Nullable
     Path config() {
-        Path root = packageWith(CONFIG, "base");
+        Path root = findPackageWith(CONFIG, /* siblingKinds...= */ "base");
         return root == null ? null : files(root, CONFIG).findFirst().orElseThrow();
     }
 
     /**
-     * Returns the directory of the package that has a file with a matching name, or null. The user's packages are tried
-     * first, and then the siblings of the given kinds.
+     * Finds the package that contains a file whose name passes {@code fileName}. Returns the directory in which that
+     * package is unpacked, or null if there is no such package. The packages that are already unpacked are tried first,
+     * and then the siblings of the given kinds.
      */
-    private @Nullable Path packageWith(Predicate<String> name, String... kinds) {
-        List<Path> holders = directoryByPackage.entrySet().stream()
-                .filter(entry -> has(entry.getValue(), name))
+    private @Nullable Path findPackageWith(Predicate<String> fileName, String... siblingKinds) {
+        List<Path> matching = directoryByPackage.entrySet().stream()
+                .filter(entry -> has(entry.getValue(), fileName))
                 .<Path>map(Map.Entry::getKey)
                 .toList();
-        if (holders.size() > 1) {
-            throw new SetupException(holders.get(1) + ": has the same part of a kernel as " + holders.get(0)
+        if (matching.size() > 1) {
+            throw new SetupException(matching.get(1) + ": has the same part of a kernel as " + matching.get(0)
                     + "; give one image and its modules");
         }
-        List<Path> candidates = new ArrayList<>(holders);
-        Stream.of(kinds).map(this::sibling).filter(Files::isRegularFile).forEach(candidates::add);
+        List<Path> candidates = new ArrayList<>(matching);
+        Stream.of(siblingKinds).map(this::sibling).filter(Files::isRegularFile).forEach(candidates::add);
         for (Path archive : candidates) {
             Path root = directoryByPackage.computeIfAbsent(archive, unused -> unpack(cache, archive));
-            if (has(root, name)) {
+            if (has(root, fileName)) {
                 return root;
             }
         }
@@ -142,6 +150,9 @@ final class KernelPackages {
                 Directories.name(firstPackage).replaceFirst(KIND_PREFIX, "linux-" + kind + "-"));
     }
 
+    /**
+     * The error for a part of the kernel that was not found. {@code kind} is the kind of package that usually has it.
+     */
     private SetupException missing(String part, String kind) {
         Path sibling = sibling(kind);
         return new SetupException(firstPackage + ": has no " + part + "; give "

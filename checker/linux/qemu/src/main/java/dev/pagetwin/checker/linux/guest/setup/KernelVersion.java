@@ -12,20 +12,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A requested kernel: {@code 6.12}, {@code 6.12.43}, {@code newest} or {@code 6.12-16k}.
+ * A version of Debian's kernel as the user asks for it, such as {@code 6.12}, {@code 6.12.43}, {@code newest} or
+ * {@code 6.12-16k}. This record finds the Debian package that provides the version.
  *
  * @param version the version number, or {@code newest}
  * @param pageSizeSuffix empty for 4 KB pages, {@code -16k} for 16 KB pages
  */
 record KernelVersion(String version, String pageSizeSuffix) {
+    /** The end of an error message, which says how to write a version. */
     static final String EXPECTED = "expected newest or a number such as 6.12, 6.12.43 or 6.12-16k";
-    private static final Pattern ASKED = Pattern.compile("(\\d+\\.\\d+(?:\\.\\d+)?|newest)(-16k|)");
+
+    /** Group 1 is the version, and group 2 the page size suffix, which may be empty. */
+    private static final Pattern SYNTAX = Pattern.compile("(\\d+\\.\\d+(?:\\.\\d+)?|newest)(-16k|)");
 
     private static final Comparator<Apt.PackageVersion> BY_VERSION =
             (a, b) -> KernelCache.byVersion(upstreamVersion(a.version()), upstreamVersion(b.version()));
 
     static KernelVersion of(String asked) {
-        Matcher matcher = ASKED.matcher(asked);
+        Matcher matcher = SYNTAX.matcher(asked);
         if (!matcher.matches()) {
             throw new SetupException("kernel '" + asked + "': " + EXPECTED);
         }
@@ -36,21 +40,22 @@ record KernelVersion(String version, String pageSizeSuffix) {
         return version.equals("newest");
     }
 
-    /** Matches the image packages of the smallest available flavour. */
+    /** Matches the names of the image packages that have this page size, in any version. */
     Pattern imagePackageNames() {
         return Pattern.compile("linux-image-\\d.*" + flavour());
     }
 
-    /** Packages that hold the image, its modules and its configuration. */
+    /** Matches the names of the packages that hold a part of such a kernel: its image, its modules or its config. */
     Pattern partPackageNames() {
         return Pattern.compile("linux-(image|binary|modules|base)-\\d.*" + flavour());
     }
 
+    /** Debian's name for the smallest build of the kernel that has this page size. */
     private String flavour() {
         return pageSizeSuffix.isEmpty() ? "-cloud-arm64" : "-arm64-16k";
     }
 
-    /** The suites that may have this version, the likeliest first. */
+    /** The Debian suites (releases, such as bookworm) that may have this version, the likeliest first. */
     List<Suite> suites() {
         if (isInSeries("6.1")) {
             return List.of(Suite.BOOKWORM);
@@ -68,9 +73,11 @@ record KernelVersion(String version, String pageSizeSuffix) {
     record Offer(Suite suite, Apt.PackageVersion offered) {}
 
     /**
-     * Returns the newest package of this version. A suite whose list has expired is left out, with a line in the log.
+     * Returns the newest package of this version. If the package list of a suite is past its Valid-Until date, the
+     * suite is skipped, and a line in the log says so.
      *
-     * @throws SetupException if no valid suite has one, or a list cannot be fetched
+     * @param packages fetches the candidate packages of a suite, in all versions
+     * @throws SetupException if no valid suite has such a package, or a list cannot be fetched
      */
     Offer findNewestOffer(Function<Suite, List<Apt.PackageVersion>> packages, Consumer<String> log) {
         Map<Suite, SetupException> expired = new EnumMap<>(Suite.class);
@@ -113,14 +120,16 @@ record KernelVersion(String version, String pageSizeSuffix) {
         return isNewest() || (upstreamVersion(candidate.version()) + ".").startsWith(version + ".");
     }
 
-    /** The upstream part of a Debian version. */
+    /** The upstream part of a Debian version: {@code 6.12.43} for {@code 6.12.43-1~bpo12+1}. */
     private static String upstreamVersion(String version) {
         return version.replaceFirst("[^\\d.].*", "");
     }
 
-    /** The kernel's name in the cache, given its package version. */
-    String name(String found) {
-        // The newest kernel is named by its first two numbers, such as 6.12.
-        return (isNewest() ? found.replaceFirst("^(\\d+\\.\\d+).*", "$1") : version) + pageSizeSuffix;
+    /**
+     * The kernel's name in the cache, which is normally the requested version. For {@code newest} it is the first two
+     * numbers of the package's version: {@code 6.12} for {@code 6.12.43-1}.
+     */
+    String name(String packageVersion) {
+        return (isNewest() ? packageVersion.replaceFirst("^(\\d+\\.\\d+).*", "$1") : version) + pageSizeSuffix;
     }
 }

@@ -11,24 +11,25 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The clang and lld that build a kernel. The other tools make no code, so binutils serve for both compilers.
+ * The clang and lld with which to build a kernel, in place of gcc and ld. The other tools, such as nm and objcopy,
+ * still come from GNU binutils, because they do not generate code.
  *
- * @param variable the value of kbuild's {@code LLVM}, with an absolute directory
+ * @param variable the value for kbuild's variable {@code LLVM}: {@code 1}, a version suffix, or an absolute directory
  */
 public record Llvm(String variable, Path clang, Path lld) {
     /** The compiler flags for every C file of a kernel. Older binutils misread clang's DWARF 5. */
     public static final String FLAGS = "-gdwarf-4 -g1";
 
-    /** A script that compiles and links for arm64. Its arguments are clang and lld. */
-    private static final String TRIAL = """
+    /** A shell script that tests clang ({@code $0}) and lld ({@code $1}), by building a tiny program that uses MTE. */
+    private static final String TEST_SCRIPT = """
             echo 'void _start(void) { asm(".arch armv8.5-a+memtag; ldg x0, [x0]"); }' >trial.c
             "$0" --target=aarch64-linux-gnu -c trial.c
             "$1" trial.o
             """;
 
     /**
-     * Finds the tools as kbuild does: {@code 1} for those on PATH, a suffix such as {@code -19}, or a directory that
-     * ends with a slash.
+     * Finds the tools as kbuild does for {@code LLVM=value}. The value is {@code 1} for the tools on PATH, a suffix
+     * such as {@code -19} for {@code clang-19} on PATH, or a directory that ends with a slash.
      *
      * @throws BadInput if the value has another form, or a tool is missing
      */
@@ -68,13 +69,16 @@ public record Llvm(String variable, Path clang, Path lld) {
     }
 
     /**
-     * Returns a toolchain that builds kernels with these tools, or throws {@link SetupException} if they do not work in
-     * its sandbox.
+     * Returns a toolchain that has this clang and lld, and the binutils of {@code gnu}.
+     *
+     * @param scratch a directory for temporary files
+     * @throws SetupException if clang or lld does not work in the toolchain's sandbox
      */
     Toolchain combinedWith(Toolchain gnu, Path scratch) {
+        // Extend the sandbox by the files that clang and lld need to run.
         Sandbox sandbox = gnu.sandbox().running(clang).running(lld);
         Directories.withTemporary(scratch, directory -> {
-            List<String> command = List.of("sh", "-ec", TRIAL, clang.toString(), lld.toString());
+            List<String> command = List.of("sh", "-ec", TEST_SCRIPT, clang.toString(), lld.toString());
             new Subprocess(sandbox.writing(directory).wrap(command))
                     .inDirectory(directory)
                     .run(scratch, Duration.ofMinutes(5))

@@ -12,12 +12,14 @@ import java.util.Optional;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A Debian mirror and its trusted keys.
+ * Says from where pagetwin downloads Debian's packages, and with which keys apt verifies them. The host itself may run
+ * another distribution that has apt, such as Ubuntu.
  *
- * @param url the directory containing {@code dists} and {@code pool}, to which {@code -security} is appended for
- *     security updates; null for the mirrors in the host's apt sources, or else Debian's default one
- * @param keyring the keys that apt trusts; if the file is missing, they come from the host's own archive
- * @param expired whether to accept correctly signed lists after their Valid-Until date
+ * @param url the mirror's directory that contains {@code dists} and {@code pool}. Security updates come from this URL
+ *     plus {@code -security}. If null, the mirror in the host's apt sources is used, or else Debian's default mirror
+ * @param keyring the file with Debian's keys, normally {@link #KEYRING}. If it is missing, the keys are downloaded from
+ *     the host's distribution
+ * @param expired whether to accept correctly signed package lists after their Valid-Until date
  */
 public record Mirror(@Nullable String url, Path keyring, boolean expired) {
     /** The keyring installed by debian-archive-keyring. */
@@ -26,7 +28,7 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
     static final String KEYRING_PACKAGE = "debian-archive-keyring";
 
     /** A file below {@code /usr/share} in which Ubuntu names Debian's default mirror. */
-    private static final String TEMPLATE = "python-apt/templates/Debian.info";
+    private static final String DEFAULT_MIRROR_FILE = "python-apt/templates/Debian.info";
 
     private static final String CODENAME = "bullseye|bookworm|trixie|forky|duke|sid";
     private static final String SUITE = "(" + CODENAME + "|(old|un)*stable|testing)";
@@ -40,8 +42,8 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
     }
 
     /**
-     * Returns the archives to fetch from. Call this only to fetch: a host without Debian sources can still use its
-     * cache.
+     * Returns the URLs to download from. Call this only when a download is needed, so that a host that knows no mirror
+     * can still use the packages in pagetwin's cache.
      *
      * @throws SetupException if no mirror is known
      */
@@ -58,23 +60,25 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
     }
 
     /**
-     * Finds Debian's archives among the host's apt sources, given as lines of {@code SUITE COMPONENT URL}. Other
-     * vendors reuse Debian's suite names, so these signs are tried from the most reliable to the least:
+     * Finds Debian's archives among the host's apt sources, given as lines of {@code SUITE COMPONENT URL}. Third-party
+     * repositories reuse Debian's suite names, so the name alone proves little. The method looks for these lines, the
+     * most reliable first:
      *
      * <ol>
-     *   <li>a Debian suite with {@code -updates};
+     *   <li>a Debian suite with {@code -updates}, such as {@code bookworm-updates};
      *   <li>a Debian suite at a URL whose path is {@code /debian};
      *   <li>any line with a Debian codename.
      * </ol>
      */
     static Optional<Sites> sitesIn(String targets) {
-        // A host that gets its updates from another distribution, such as Ubuntu, has lines with a Debian suite only
-        // from third-party vendors. On such a host the two weaker signs get no lines to search.
-        String weakCandidates =
-                firstUrlMatching(targets, "\\S+-updates main .*").isPresent() ? "" : targets;
+        // Rule 1 may fail although the host has an "-updates" suite, such as Ubuntu's noble-updates. Then the host runs
+        // another distribution, and rules 2 and 3 would find only third-party repositories. So they get no lines.
+        boolean hasUpdatesSuite =
+                firstUrlMatching(targets, "\\S+-updates main .*").isPresent();
+        String fallbackTargets = hasUpdatesSuite ? "" : targets;
         return firstUrlMatching(targets, SUITE + "-updates main .*")
-                .or(() -> firstUrlMatching(weakCandidates, SUITE + " main \\w+://[^/]+/debian"))
-                .or(() -> firstUrlMatching(weakCandidates, "(" + CODENAME + ") main .*"))
+                .or(() -> firstUrlMatching(fallbackTargets, SUITE + " main \\w+://[^/]+/debian"))
+                .or(() -> firstUrlMatching(fallbackTargets, "(" + CODENAME + ") main .*"))
                 .map(main -> new Sites(
                         main,
                         firstUrlMatching(targets, SUITE + "-security main .*").orElse(main + "-security")));
@@ -82,18 +86,20 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
 
     private Sites defaultSites(Path scratch) {
         try {
-            return Files.readAllLines(hostFile(TEMPLATE, "python-apt-common", scratch)).stream()
+            return Files.readAllLines(hostFile(DEFAULT_MIRROR_FILE, "python-apt-common", scratch)).stream()
                     .filter(line -> line.matches("BaseURI: \\S+/debian/?"))
                     .map(line -> Sites.at(line.split(" ")[1]))
                     .findFirst()
-                    .orElseThrow(() -> new SetupException(TEMPLATE + " names none"));
+                    .orElseThrow(() -> new SetupException(DEFAULT_MIRROR_FILE + " names none"));
         } catch (IOException | SetupException e) {
             throw new SetupException(
                     "apt's sources name no Debian mirror; add one, or give --mirror URL; " + e.getMessage(), e);
         }
     }
 
-    /** Debian's keys, as the host's distribution has them. */
+    /**
+     * Returns the file with Debian's keys: {@link #keyring} if it is readable, or else the host distribution's copy.
+     */
     Path keys(Path scratch) {
         return Files.isReadable(keyring)
                 ? keyring
@@ -101,10 +107,13 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
     }
 
     /**
-     * Returns a file of a package, given by its path below {@code /usr/share}. If the package is not installed, the
-     * host's apt downloads and verifies it, which needs no root.
+     * Returns a file from a package of the host's distribution. If the package is not installed, the host's apt
+     * downloads and verifies it, and it is unpacked in {@code scratch}. That needs no root.
+     *
+     * @param file the file's path below {@code /usr/share}
      */
     private Path hostFile(String file, String packageName, Path scratch) {
+        // The keyring is in /usr/share/keyrings, so this is /usr/share/FILE. A test can move both to another root.
         Path installed = Directories.parent(keyring).resolveSibling(file);
         if (Files.isReadable(installed)) {
             return installed;

@@ -18,19 +18,25 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Provides the QEMU executable: Debian's, or one that the user names. */
+/**
+ * Downloads Debian's QEMU, and tests whether a given QEMU program is usable. To be usable, it must store MTE tags
+ * correctly, and run pagetwin's QEMU plugin, which watches the guest's kernel.
+ */
 final class Qemu {
-    /** The oldest usable major version. Older ones stored one tag byte per page. */
+    /** The oldest usable major version. Older versions stored only one byte of MTE tags per page. */
     static final int OLDEST_MAJOR_VERSION = QemuVersion.OLDEST.major();
 
     private static final Pattern VERSION = Pattern.compile("version (\\d+)(\\.\\d+)*");
     static final String PROGRAM = "qemu-system-aarch64";
+
+    /** The name of the file that {@link #trial} boots in place of a kernel. */
     static final String TRIAL_IMAGE = "trial-image";
+
     private static final int TRIAL_MEGABYTES = 8;
 
     /**
-     * The code of a tiny test image: first the hypercall, the instruction by which a guest calls pagetwin's QEMU
-     * plugin. It makes the plugin locate the registers and the memory. Then PSCI's SYSTEM_OFF ends QEMU.
+     * The contents of {@link #TRIAL_IMAGE}. The first instruction calls the plugin, which then has to find the guest's
+     * registers and memory. The other three make the PSCI call SYSTEM_OFF (0x84000008), which ends QEMU.
      */
     private static final List<Integer> TRIAL_INSTRUCTIONS = List.of(
             Protocol.HYPERCALL,
@@ -52,11 +58,11 @@ final class Qemu {
             throw new SetupException(program + ": found QEMU " + version + ", expected " + OLDEST_MAJOR_VERSION
                     + " or newer: older versions store one tag byte per page instead of one tag per granule");
         }
-        // Only a build with plugin support has this log item.
-        if (!new Subprocess(program.toString(), "-d", "help")
+        // "-d help" lists what QEMU can log. Only a build with plugin support lists "plugin".
+        String logItems = new Subprocess(program.toString(), "-d", "help")
                 .run(scratch, Duration.ofMinutes(1))
-                .out()
-                .contains("plugin")) {
+                .out();
+        if (!logItems.contains("plugin")) {
             throw new SetupException(program + ": has no plugin support; build it with --enable-plugins");
         }
         return version;
@@ -72,7 +78,11 @@ final class Qemu {
         }
     }
 
-    /** Throws {@link SetupException} unless this machine starts, with the plugin, and runs a few instructions. */
+    /**
+     * Tests a QEMU by running {@link #TRIAL_INSTRUCTIONS} in it, with the plugin and in the sandbox.
+     *
+     * @throws SetupException if QEMU or the plugin does not work
+     */
     static void trial(VmHost host, Path scratch) throws IOException {
         VmConfig vm = new VmConfig(host, scratch.resolve(TRIAL_IMAGE), scratch.resolve("initramfs"), TRIAL_MEGABYTES);
         Files.write(vm.initramfs(), new byte[Integer.BYTES]);
@@ -80,18 +90,20 @@ final class Qemu {
                 ByteBuffer.allocate(TRIAL_INSTRUCTIONS.size() * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         TRIAL_INSTRUCTIONS.forEach(code::putInt);
         Files.write(vm.image(), code.array());
-        // The plugin reads from stdin when it starts, and zeros are valid input. It prints its coverage when QEMU ends.
+        // The plugin reads from stdin when it starts, and zeros are valid input.
         List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" </dev/zero", "sh"));
         command.addAll(vm.confinedCommand());
-        // Discard the console. QEMU would open /dev/stderr, which here is a file that the sandbox hides.
+        // Send the guest's console to QEMU's device "null". QEMU could not open /dev/stderr, because stderr is
+        // redirected to a file outside the sandbox.
         command.replaceAll(word -> word.equals("file:/dev/stderr") ? "null" : word);
         Subprocess.Result result = new Subprocess(command).run(scratch, Duration.ofMinutes(1));
+        // A working plugin prints a report of the executed code when QEMU ends, so the output must not be empty.
         if (!result.succeeded() || result.out().isEmpty()) {
             throw new SetupException(host.qemu() + ": does not run the plugin, " + result.errorLine());
         }
     }
 
-    /** Makes the user's QEMU the cached one. */
+    /** Replaces the cache's QEMU directory with a link to the user's QEMU, so that later runs use that program. */
     static void linkIntoCache(Path program, Path directory) {
         Directories.replaceAtomically(directory, to -> Files.createSymbolicLink(to.resolve(PROGRAM), program));
     }
@@ -101,6 +113,7 @@ final class Qemu {
         return apt.install(List.of("qemu-system-arm", "xz-utils"), directory, (root, to) -> {
             new BundledPrograms(root).copyWithLibraries(List.of("usr/bin/" + PROGRAM, "usr/bin/xz"), to);
             BundledPrograms.copyAll(root.resolve("usr/share/qemu"), to.resolve("share"));
+            // Each launcher is a script that runs a program with the copied libraries. $here is the script's directory.
             BundledPrograms.writeLauncher(to, PROGRAM, " -L \"$here/share\"");
             BundledPrograms.writeLauncher(to, "xz", "");
         });

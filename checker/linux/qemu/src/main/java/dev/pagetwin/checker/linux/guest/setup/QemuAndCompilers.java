@@ -17,16 +17,20 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Provides the programs that {@link Setup} needs on the host: QEMU, a cross compiler for arm64, and bubblewrap, which
- * sandboxes the other two. It also compiles pagetwin's QEMU plugin and the executor, the guest's init process.
+ * Provides the tools that {@link Setup} needs on the host: QEMU, a cross compiler for arm64, and bubblewrap, which
+ * sandboxes the other two. Each tool is looked up on first use, in the cache or on PATH, and must pass a
+ * <em>trial</em>: a short test run. If no working tool is found, it is fetched from Debian.
  *
- * <p>Each is obtained on first use. A tool is taken from the cache or from PATH if it passes a trial run, and is
- * otherwise downloaded from Debian. The caller must hold the {@link SetupLock}.
+ * <p>This class also compiles pagetwin's two C programs: the QEMU plugin, and the <em>executor</em>, which is the
+ * guest's init process.
+ *
+ * <p>The caller must hold the {@link SetupLock}.
  */
 final class QemuAndCompilers {
     private final KernelCache cache;
     private final DebianDownloads downloads;
     private final Consumer<String> log;
+    /** Tells whether the run should end, as after Ctrl-C. */
     private final Stop stop;
 
     /** Whether tools on PATH may be used. */
@@ -82,7 +86,7 @@ final class QemuAndCompilers {
             return sandbox;
         } catch (SetupException e) {
             if (!isInterruptedOrDiskFull()) {
-                // Delete the fetched bubblewrap, since it would hide a working one that the user installs.
+                // Delete the fetched bubblewrap. Otherwise later runs would prefer it to one that the user installs.
                 Bubblewrap.discard(directory);
             }
             throw new SetupException(
@@ -121,7 +125,7 @@ final class QemuAndCompilers {
         VmHost candidate = new VmHost(
                 sandboxFor(program, cache.qemuDirectory()), program, QemuVersion.parse(version), plugin.file());
         Directories.withTemporary(cache.scratch(), work -> Qemu.trial(candidate, work));
-        // The executor's compiler is not known yet. Setup fills it in.
+        // Leave the version of the executor's compiler unknown. Setup fills it in once the executor is compiled.
         return candidate.withVersions(
                 new ToolVersions(version, ToolVersions.UNKNOWN.executorCompiler(), plugin.compiler()));
     }
@@ -147,9 +151,10 @@ final class QemuAndCompilers {
     GuestProgram.Binary executor() {
         GuestProgram.Binary binary = executor;
         if (binary == null) {
-            // If PATH is ignored, fetch the compiler first, so that only a binary of that compiler is reused.
-            List<Path> installed = usesPath ? Compiler.installed(cache) : List.of(crossGcc());
-            binary = GuestProgram.executor(cache).cachedOrCompiled(installed, this::crossGcc);
+            // A cached executor is reused if the first of these compilers has built it. If PATH is ignored, that must
+            // be the cross gcc in the cache, which crossGcc() fetches if necessary.
+            List<Path> compilers = usesPath ? Compiler.installed(cache) : List.of(crossGcc());
+            binary = GuestProgram.executor(cache).cachedOrCompiled(compilers, this::crossGcc);
             executor = binary;
         }
         return binary;
@@ -171,9 +176,9 @@ final class QemuAndCompilers {
     }
 
     /**
-     * Returns a working tool. The candidates are the cached copy if it exists, and otherwise the programs on PATH. If
-     * no candidate passes its trial, the tool is fetched. A cached copy is preferred because it exists only if the user
-     * chose it, or if PATH had no working program before.
+     * Finds a working tool, and returns the result of its trial. If the cache has a copy of the tool, only that copy is
+     * tried: either the user has chosen it, or an earlier run found no working program on PATH. Otherwise the programs
+     * on PATH are tried. If no candidate passes, the tool is fetched.
      *
      * @param name the tool's name in the log
      * @param trial tests a candidate, and throws {@link SetupException} if it does not work
@@ -197,8 +202,8 @@ final class QemuAndCompilers {
                 log.accept(name + ": passing over " + e.getMessage());
             }
         }
-        // Without apt nothing can be fetched, so say what is wrong with PATH. If PATH is ignored, fetch.get() below
-        // reports the missing apt instead.
+        // Without apt nothing can be fetched, so tell the user that PATH has no working program. If the user has asked
+        // to ignore PATH, that would not help, and fetch.get() below reports the missing apt instead.
         if (usesPath && !Apt.isAvailable()) {
             String program = Directories.name(cached);
             throw new SetupException(
@@ -216,13 +221,13 @@ final class QemuAndCompilers {
     }
 
     /**
-     * Returns a sandbox that can see the files that this program needs. A fetched program lies in the cache directory
-     * {@code bundle}, and needs only that directory. Any other program needs files of the host. A link in
-     * {@code bundle} points to the user's own program, so it needs files of the host too.
+     * Returns a sandbox that can see the files that a program needs to run.
+     *
+     * @param cacheDirectory the directory into which this kind of tool is fetched, together with its libraries
      */
-    private Sandbox sandboxFor(Path program, Path bundle) {
-        return program.startsWith(bundle) && !Files.isSymbolicLink(program)
-                ? sandbox().reading(bundle)
-                : sandbox().running(program);
+    private Sandbox sandboxFor(Path program, Path cacheDirectory) {
+        // A link in the cache points to the user's own program, which needs files of the host.
+        boolean wasFetched = program.startsWith(cacheDirectory) && !Files.isSymbolicLink(program);
+        return wasFetched ? sandbox().reading(cacheDirectory) : sandbox().running(program);
     }
 }

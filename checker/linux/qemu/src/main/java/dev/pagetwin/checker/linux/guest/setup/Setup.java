@@ -13,14 +13,17 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Provides all that the commands need to build and boot a kernel: tools, Debian's ("stock") kernels and their sources,
- * and the configuration of a guest. Each is obtained on first use, and kept in the {@link KernelCache}.
+ * Provides all that the commands need to build a kernel and to boot it in QEMU: tools, Debian's ("stock") kernels and
+ * their sources, and the configuration of a guest. Each is obtained on first use, and kept in the {@link KernelCache}.
+ *
+ * <p>A guest also needs two C programs of pagetwin, which are compiled here. The <em>executor</em> is the guest's init
+ * process, and makes the system calls of a test. The <em>plugin</em> runs inside QEMU, and watches the kernel.
  *
  * <p>The public methods take the {@link SetupLock}, which keeps other runs of pagetwin out of the cache, and then ask
  * {@link QemuAndCompilers} or {@link StockPackages}.
  */
 public final class Setup {
-    /** The memory of a NUMA node that suffices for a distribution's kernel. */
+    /** The memory for each NUMA node of a guest. This much is enough for a stock kernel. */
     public static final int DEFAULT_MEGABYTES = 192;
 
     private final KernelCache cache;
@@ -92,8 +95,8 @@ public final class Setup {
             tools.adoptQemu(qemu);
         }
         if (!missingPrograms.forGuests(/* needsCrossCompiler= */ true).isEmpty()) {
-            // The user has to install something anyway. So also list the missing tools for kernel builds, so that
-            // the user can install everything in one go.
+            // Some program that guests need is missing, so the setup fails. The error also lists the missing programs
+            // for kernel builds, so that the user can install everything in one go.
             MissingPrograms.requireNone(missingPrograms.forKernelBuilds());
         }
         Path program = tools.workingQemu().qemu();
@@ -114,17 +117,17 @@ public final class Setup {
     /**
      * Prepares a kernel for booting.
      *
-     * @param kernel one version of a stock kernel, or the paths of the user's kernel as {@link BuiltKernel#at} takes
-     *     them
+     * @param kernel either a single version of a stock kernel, such as {@code 6.12}, or the paths of the user's own
+     *     kernel: a build tree, an image, or Debian packages
      * @param modules a separate directory or package with the modules of the user's kernel, or null
      * @throws SetupException if the kernel or a tool cannot be had
      */
     public Prepared prepare(List<String> kernel, @Nullable Path modules) {
         return withLock(() -> {
-            // The executor must be compiled only if the cache has no binary of it from any compiler.
-            boolean mustCompileExecutor =
+            // The cross compiler is needed only to compile the executor, so any cached executor makes it unnecessary.
+            boolean needsCrossCompiler =
                     GuestProgram.executor(cache).anyCachedBuild().isEmpty();
-            MissingPrograms.requireNone(missingPrograms.forGuests(mustCompileExecutor));
+            MissingPrograms.requireNone(missingPrograms.forGuests(needsCrossCompiler));
             if (BuiltKernel.isGivenAsPaths(kernel)) {
                 KernelImage own =
                         new BuiltKernel(cache).at(kernel.stream().map(Path::of).toList(), modules);
@@ -172,8 +175,8 @@ public final class Setup {
     }
 
     /**
-     * Returns a new initramfs archive, to which the caller adds a user's program that is to run in the guest. The
-     * archive already holds {@link Protocol#COMMAND_DISK}, the ext4 image that is the program's working directory.
+     * Returns a new initramfs archive for running an ordinary executable in the guest. The caller adds the executable.
+     * The archive already holds {@link Protocol#COMMAND_DISK}, an ext4 image that serves as the working directory.
      *
      * @throws SetupException if mke2fs fails
      */
@@ -192,8 +195,8 @@ public final class Setup {
     }
 
     /**
-     * Unpacks Debian's kernel sources, which are GPL-2.0, as a new directory. Returns the version of their Debian
-     * package.
+     * Unpacks the sources of a stock kernel into a new directory, and returns the version of their Debian package. The
+     * sources are under GPL-2.0.
      *
      * @param tree the directory to create
      * @param directories the parts of the tree to keep. An empty list keeps the whole tree
@@ -215,9 +218,9 @@ public final class Setup {
     /** Describes the guest that boots an image, and builds its initramfs. */
     private VmConfig guestFor(KernelImage image, int megabytes) {
         VmHost qemu = tools.workingQemu();
-        GuestProgram.Binary init = tools.executor();
-        Path initramfs = new GuestFiles(cache).initramfs(init.file(), image.modules());
-        ToolVersions versions = qemu.versions().withExecutorCompiler(init.compiler());
+        GuestProgram.Binary executor = tools.executor();
+        Path initramfs = new GuestFiles(cache).initramfs(executor.file(), image.modules());
+        ToolVersions versions = qemu.versions().withExecutorCompiler(executor.compiler());
         int nodeMegabytes = megabytes + ImageFile.extraMegabytesForPageSize(image.image());
         return new VmConfig(qemu.withVersions(versions), image.image(), initramfs, nodeMegabytes);
     }
@@ -227,6 +230,7 @@ public final class Setup {
         try {
             return new SetupLock(cache, progress, stop).run(work);
         } finally {
+            // Releasing the lock has deleted apt's working directories, so the objects that use them must go too.
             downloads.forgetApts();
         }
     }

@@ -15,14 +15,21 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Lets one run at a time fill the cache, and clears away what a killed run has left there. */
+/**
+ * A file lock that lets only one run of pagetwin at a time fill the cache of downloaded tools and kernels. The holder
+ * also deletes the cache's temporary files, including those that a killed run has left.
+ *
+ * @param progress receives a message while this run waits for the lock
+ * @param stop ends the wait, as after Ctrl-C
+ */
 record SetupLock(KernelCache cache, Consumer<String> progress, Stop stop) {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     /**
      * Does some work under the lock.
      *
-     * @throws SetupException if the work fails or the wait is stopped; on a full disk the message names that instead
+     * @throws SetupException if the work fails or the wait is stopped. If the disk is full, the message says so in
+     *     place of the original error
      */
     <T> T run(Supplier<T> work) {
         try (FileChannel channel = openLockFile()) {
@@ -31,12 +38,12 @@ record SetupLock(KernelCache cache, Consumer<String> progress, Stop stop) {
             try {
                 return work.get();
             } catch (SetupException e) {
-                throw explain(e);
+                throw blameDiskIfFull(e);
             } finally {
                 deleteTemporaryFiles();
             }
         } catch (IOException e) {
-            throw explain(Directories.cannotWrite(cache.root(), e));
+            throw blameDiskIfFull(Directories.cannotWrite(cache.root(), e));
         }
     }
 
@@ -65,7 +72,7 @@ record SetupLock(KernelCache cache, Consumer<String> progress, Stop stop) {
         }
     }
 
-    private SetupException explain(SetupException failure) {
+    private SetupException blameDiskIfFull(SetupException failure) {
         Optional<String> shortage = DiskSpace.shortage(cache.root());
         return shortage.isPresent() ? new SetupException(shortage.get(), failure) : failure;
     }
@@ -75,8 +82,8 @@ record SetupLock(KernelCache cache, Consumer<String> progress, Stop stop) {
             try {
                 Directories.delete(directory);
             } catch (IOException stillInUse) {
-                // A killed run's apt or tar may still write there. No later run uses the same names, and one will
-                // delete them.
+                // The apt or tar of a killed run may still be writing there. The leftover files do no harm, because
+                // each run uses new names. A later run will delete them.
             }
         }
     }

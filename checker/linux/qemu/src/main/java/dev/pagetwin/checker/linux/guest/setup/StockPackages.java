@@ -25,8 +25,10 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
         String requestedName = wanted.version() + wanted.pageSizeSuffix();
         for (KernelImage image : cache.kernels()) {
             Path directory = cache.directoryOf(image.name());
-            // A kernel that was fetched as "newest" has a marker file of that name in its directory.
-            if (image.name().equals(requestedName) || Files.exists(directory.resolve(requestedName))) {
+            // A kernel that was fetched as "newest" is cached under its version number. An empty marker file called
+            // "newest" in its directory identifies it.
+            boolean isRequested = image.name().equals(requestedName) || Files.exists(directory.resolve(requestedName));
+            if (isRequested) {
                 if (Checksums.intact(directory)) {
                     return image;
                 }
@@ -56,7 +58,10 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
         return cache.kernel(name);
     }
 
-    /** Implements {@link Setup#libc}. */
+    /**
+     * Returns a sysroot with Debian's arm64 libc and the libraries of mm's selftests, and fetches it if necessary. If
+     * that is impossible because the host has no apt, the returned directory does not exist.
+     */
     Path libc() {
         Path directory = cache.root().resolve("libc");
         if (!Files.exists(directory) && Apt.isAvailable()) {
@@ -71,13 +76,17 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
         Files.createSymbolicLink(destination.resolve("lib"), Path.of("usr/lib"));
     }
 
-    /** Implements {@link Setup#sources}. */
+    /**
+     * Unpacks the sources of a stock kernel, and returns the version of their Debian package.
+     *
+     * @param tree the directory to create
+     * @param directories the parts of the tree to unpack. An empty list unpacks the whole tree
+     */
     String sources(String version, Path tree, List<String> directories) {
-        KernelVersion.Offer offer = KernelVersion.of(version)
-                .findNewestOffer(
-                        suite ->
-                                downloads.guestApt(suite).kernelPackagesMatching(Pattern.compile("linux-source-\\d.*")),
-                        log);
+        KernelVersion wanted = KernelVersion.of(version);
+        Pattern sourcePackageNames = Pattern.compile("linux-source-\\d.*");
+        KernelVersion.Offer offer = wanted.findNewestOffer(
+                suite -> downloads.guestApt(suite).kernelPackagesMatching(sourcePackageNames), log);
         Apt.PackageVersion sourcePackage = offer.offered();
         String name = sourcePackage.name();
         downloads.guestApt(offer.suite()).installExactly(List.of(sourcePackage), tree, (unpacked, destination) -> {
@@ -90,8 +99,8 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
                     .inDirectory(destination)
                     .run(unpacked, Duration.ofMinutes(15))
                     .outputOrThrow(name + ": cannot be unpacked, ");
-            // Debian appends rules to .gitignore that make git ignore the whole tree, so delete them. A failure is
-            // ignored, since a partial tree has no .gitignore.
+            // Debian appends rules to .gitignore that make git ignore the whole tree, so delete those rules. If only
+            // some directories were unpacked, there is no .gitignore and sed fails, which does no harm.
             new Subprocess("sed", "-i", "/^# Debian packaging/,$d", destination + "/.gitignore")
                     .run(unpacked, Duration.ofMinutes(1));
         });

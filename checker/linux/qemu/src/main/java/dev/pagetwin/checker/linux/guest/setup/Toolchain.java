@@ -12,22 +12,25 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * gcc and binutils for arm64, with the sandbox in which they run. They need one because the files that they read were
- * built from a patch, which is not trusted.
+ * The compiler and binutils for arm64, with the sandbox in which they run. The sandbox is needed because their input
+ * comes from the patch under test, which is not trusted.
  *
  * @param prefix what precedes {@code gcc}, {@code ld} and the other tools in their paths: kbuild's
  *     {@code CROSS_COMPILE}
- * @param llvm the clang and lld that compile and link kernels; null if gcc and ld do
+ * @param llvm the clang and lld that replace gcc and ld in kernel builds; null to use gcc and ld
  */
 public record Toolchain(
         String prefix, Sandbox sandbox, @Nullable Llvm llvm) {
-    /** gcc's flags for every C file of a kernel. Coverage needs line tables with statement marks. */
+    /**
+     * gcc's flags for every C file of a kernel. To tell which source lines a test has run, pagetwin needs DWARF line
+     * tables that mark where each statement starts.
+     */
     public static final String FLAGS = "-g1 -gstatement-frontiers -pipe";
 
-    /** The paths that kbuild can pass on unquoted, as a regular expression. */
+    /** Matches the paths that are safe to give to kbuild, which passes them to the shell without quotes. */
     public static final String KBUILD_PATH = "[\\p{L}\\w/.+@~-]+";
 
-    private static final Duration LIMIT = Duration.ofMinutes(10);
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     /** A toolchain that builds kernels with gcc. */
     public Toolchain(String prefix, Sandbox sandbox) {
@@ -48,11 +51,12 @@ public record Toolchain(
         return llvm == null ? FLAGS : Llvm.FLAGS;
     }
 
-    /** The variables of make that select all tools but {@link #compiler}. */
+    /** The arguments for make that select the tools of this toolchain. The caller selects {@link #compiler} itself. */
     public List<String> kbuildVariables() {
         if (llvm == null) {
             return List.of("CROSS_COMPILE=" + prefix);
         }
+        // LLVM= makes kbuild take every tool from LLVM. Switch the host compiler and the binutils back to GNU's.
         List<String> variables = new ArrayList<>(List.of("LLVM=" + llvm.variable(), "HOSTCC=gcc"));
         for (String tool : List.of("ar", "nm", "objcopy", "objdump", "readelf", "strip")) {
             variables.add(tool.toUpperCase(Locale.ROOT) + "=" + prefix + tool);
@@ -61,14 +65,14 @@ public record Toolchain(
     }
 
     /**
-     * Runs a tool such as {@code nm} in a directory, which is all that it can read of the user's files.
+     * Runs a tool such as {@code nm} in a directory. The sandbox hides the user's files outside that directory.
      *
      * @throws SetupException if the tool cannot be started, or times out
      */
     public Subprocess.Result run(Path directory, String tool, String... arguments) {
         return new Subprocess(command(directory, tool, arguments))
                 .inDirectory(directory)
-                .run(temporaryDirectory(), LIMIT);
+                .run(temporaryDirectory(), TIMEOUT);
     }
 
     /** The command line of {@link #run}. */

@@ -7,7 +7,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Decodes page table descriptors, TLB invalidation instructions (TLBI) and barriers (DSB), which are encoded as in the
- * Arm Architecture Reference Manual. {@link MmuEventDecoder} builds its events from the results.
+ * Arm Architecture Reference Manual. pagetwin's QEMU plugin reports their raw bits as a kernel runs, and
+ * {@link MmuEventDecoder} passes them here.
  *
  * <p>Throughout, {@code pageBits} is the log2 of the page size.
  */
@@ -24,10 +25,10 @@ final class Arm64Decoder {
     private static final long ATTRIBUTES = 7 << 2 | 3 << 8 | 1 << 11;
 
     /**
-     * The largest {@code shift} of a block, an entry above the last level that maps memory directly. With 48 address
-     * bits, no block is larger than 1 GB.
+     * The log2 of the size of the largest block. A block is an entry above the last level that maps memory directly.
+     * With 48 address bits, no block is larger than 1 GB.
      */
-    private static final int MAX_BLOCK_BITS = 30;
+    private static final int MAX_BLOCK_SHIFT = 30;
 
     /** Set in a page or table descriptor, and clear in a block descriptor. */
     static final long PAGE_OR_TABLE = 1 << 1;
@@ -44,10 +45,12 @@ final class Arm64Decoder {
     private static final int SOFTWARE_DIRTY_BIT = 55;
     private static final int SPECIAL_BIT = 56;
 
-    /** The width of an address. In a TLBI's operand, the ASID starts at this bit too. */
     private static final int ADDRESS_BITS = 48;
 
-    // The values of a TLBI's field CRm: which CPUs it reaches, and whether its operand is a range of addresses.
+    /** The lowest bit of the ASID in a TLBI's operand. */
+    private static final int TLBI_ASID_BIT = 48;
+
+    // The values of a TLBI's field CRm for which the operand is a range of addresses. See the tables at tlbi().
     private static final int CRM_INNER_SHAREABLE_RANGE = 2;
     private static final int CRM_OUTER_SHAREABLE_RANGE = 5;
     private static final int CRM_LOCAL_RANGE = 6;
@@ -62,13 +65,13 @@ final class Arm64Decoder {
     /**
      * Decodes a descriptor, or returns null if it is invalid.
      *
-     * @param shift the log2 of the bytes that its entry covers, which equals {@code pageBits} for a PTE
+     * @param shift the log2 of the bytes that the descriptor covers. For a PTE it equals {@code pageBits}
      */
     static @Nullable Descriptor descriptor(long bits, int pageBits, int shift) {
         long frame = field(bits, pageBits, ADDRESS_BITS - pageBits);
         boolean lastLevel = shift == pageBits;
         boolean block = (bits & PAGE_OR_TABLE) == 0;
-        boolean blockNotAllowed = lastLevel || shift > MAX_BLOCK_BITS;
+        boolean blockNotAllowed = lastLevel || shift > MAX_BLOCK_SHIFT;
         if (!bit(bits, VALID_BIT) || (block && blockNotAllowed)) {
             return null;
         }
@@ -101,7 +104,8 @@ final class Arm64Decoder {
 
     /**
      * Decodes a TLBI instruction. Its field CRm says which CPUs it reaches, and whether it takes one address or a
-     * range. Its field op2 says what it invalidates. "Last level" means that cached upper table entries stay.
+     * range. Its field op2 says what it invalidates. If only the last level is invalidated, the CPU may keep cached
+     * entries of the upper tables.
      *
      * <pre>
      * CPUs             CRm with one address  CRm with a range
@@ -124,11 +128,11 @@ final class Arm64Decoder {
         long crm = field(instruction, /* lowest= */ 8, /* width= */ 4);
         long op2 = field(instruction, /* lowest= */ 5, /* width= */ 3);
         boolean range = crm == CRM_INNER_SHAREABLE_RANGE || crm == CRM_OUTER_SHAREABLE_RANGE || crm == CRM_LOCAL_RANGE;
-        boolean local = crm >= CRM_LOCAL_RANGE; // the last row of the first table
+        boolean local = crm >= CRM_LOCAL_RANGE; // 6 or 7
         boolean everyAsid = op2 == OP2_VMALLE1 || op2 == OP2_VAAE1 || op2 == OP2_VAALE1;
         boolean everyAddress = op2 % 2 == 0; // VMALLE1, ASIDE1
         boolean lastLevelOnly = op2 >= 4; // VALE1, VAALE1
-        int asid = everyAsid ? Invalidated.ANY : (int) (operand >>> ADDRESS_BITS);
+        int asid = everyAsid ? Invalidated.ANY : (int) (operand >>> TLBI_ASID_BIT);
         if (everyAddress) {
             return new Invalidated(
                     asid,
@@ -145,9 +149,10 @@ final class Arm64Decoder {
     }
 
     /**
-     * The pages that a TLBI names, from {@code first} up to but not including {@code end}. A CPU may ignore an
-     * instruction that names another page size (translation granule) than it uses, so {@code end} is then 0, which
-     * makes the range empty.
+     * The pages that a TLBI names, from {@code first} up to but not including {@code end}.
+     *
+     * <p>The operand may also name a page size, which Arm calls the translation granule. If that is not the CPU's page
+     * size, the CPU may ignore the instruction. In that case {@code end} is 0, which makes the range empty.
      *
      * @param level the instruction's hint of the page table level at which the address is mapped, where 3 is a PTE and
      *     2 is a PMD; 0 for no hint
@@ -195,12 +200,12 @@ final class Arm64Decoder {
         }
     }
 
-    /** Decodes a DSB. The plugin reports no barrier that orders only loads. */
+    /** Decodes a DSB that orders stores, and possibly loads too. The plugin does not report DSBs for loads only. */
     static Barrier dsb(int instruction, int cpu) {
         // Only a full barrier, which orders loads as well as stores, waits for earlier TLBIs.
         boolean ordersLoads = bit(instruction, 8);
         // Bits 10 and 11 give the barrier's domain. The value 1 means non-shareable: this CPU only.
-        boolean nonShareable = field(instruction, 10, 2) == 1;
+        boolean nonShareable = field(instruction, /* lowest= */ 10, /* width= */ 2) == 1;
         return new Barrier(/* full= */ ordersLoads, /* local= */ nonShareable, cpu);
     }
 

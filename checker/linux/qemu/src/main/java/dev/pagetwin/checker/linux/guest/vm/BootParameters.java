@@ -10,10 +10,12 @@ import java.util.stream.Stream;
  */
 public final class BootParameters {
     /**
-     * The slab caches that a leak check leaves out, because a correct kernel does not free their objects at once. It
-     * keeps them until memory is short or until a lazy purge, or holds them in a pool. A final star matches any text.
+     * The slab caches that pagetwin's check for leaks ignores, because even a correct kernel does not free their
+     * objects at once. It keeps the objects until memory is short or until a lazy purge, or holds them in a pool. A
+     * star at the end of a name is a wildcard.
      *
-     * <p>All other caches get red zones. That turns their per-CPU caches off, so their objects are counted exactly.
+     * <p>All other caches get red zones. As a side effect, SLUB stops caching their objects per CPU, which makes the
+     * object counts exact.
      */
     public static final List<String> UNCOUNTED_SLABS = List.of(
             "dentry",
@@ -26,7 +28,7 @@ public final class BootParameters {
             "vmap_area",
             "bio-*");
 
-    /** The slab caches that mm uses most, whose free objects are poisoned. */
+    /** The slab caches that mm uses most. SLUB poisons their free objects. */
     public static final List<String> POISONED_SLABS = Stream.concat(
                     Stream.of("8", "16", "32", "64", "96", "128", "192", "256", "512", "1k", "2k")
                             .map(size -> "kmalloc-" + size),
@@ -42,18 +44,20 @@ public final class BootParameters {
                             "userfaultfd_ctx_cache"))
             .toList();
 
-    /** The end of RAM is hidden from the kernel, and stands in for the memory of a device. */
+    /** This much at the end of RAM is hidden from the kernel, so that tests can use it as the memory of a device. */
     private static final int DEVICE_MEGABYTES = 4;
 
-    /** The largest node whose free pages are poisoned. A larger guest has larger pages, and would take too long. */
+    /**
+     * Free pages are poisoned only up to this size of a NUMA node. A larger guest has larger pages, and is too slow.
+     */
     private static final int MAX_POISONED_MEGABYTES = 288;
 
     private static final String PAGE_POISON = "page_poison=1";
     private static final String CGROUP_MEMORY = "cgroup.memory=";
 
     /**
-     * Keeps the boot console, which prints at once. On Linux 7 a thread serves the regular console, so a message could
-     * appear only after the program that caused it has ended.
+     * Sends the kernel's messages through the boot console, which prints at once. The regular console is turned off: on
+     * Linux 7 a thread serves it, so a message could appear only after the test that caused it has ended.
      */
     public static final String CONSOLE = "console=null keep_bootcon";
 
@@ -80,26 +84,32 @@ public final class BootParameters {
 
     private BootParameters() {}
 
-    /** The whole command line. The guest's own parameters come last, so that they override ours. */
+    /** The whole command line. The parameters in {@code guest} come last, so that they override the defaults. */
     static String of(VmConfig guest) {
         String given = guest.parameters();
         List<String> words = new ArrayList<>(ALWAYS);
-        // The kernel combines two values of these keys, so the default is left out if the guest has its own value.
+        // The next two defaults cannot be overridden, because the kernel would combine both values. So each is left out
+        // if the guest has its own value.
         if (!given.contains(CGROUP_MEMORY)) {
             words.add(CGROUP_MEMORY + "nokmem");
         }
         if (!given.contains(SLUB_DEBUG)) {
-            words.add(slubDebug(given.contains(PAGE_POISON)));
+            words.add(slubDebug(/* checkPoison= */ given.contains(PAGE_POISON)));
         }
         int visibleMegabytes = Protocol.NODES * guest.megabytes() - DEVICE_MEGABYTES;
         words.add("mem=" + visibleMegabytes + "M");
+        // This parameter is for the guest's init process. It gives the physical address of the hidden RAM, in MB.
         words.add("device_megabyte=" + (VmConfig.RAM_BASE_MEGABYTES + visibleMegabytes));
         // NO_FAST_PATHS is an option for pagetwin itself, so the kernel does not get it.
         words.add(given.replaceAll(" ?" + VmConfig.NO_FAST_PATHS, ""));
         return String.join(" ", words);
     }
 
-    /** Builds {@code slub_debug=}: groups of flags and cache names. Z adds red zones, P poisons, and F checks both. */
+    /**
+     * Builds a parameter such as {@code slub_debug=ZP,mm_struct;-,dentry;Z}. Each group between semicolons has flags,
+     * followed by the caches to which they apply. Z adds red zones, P poisons, F checks both, and "-" means no
+     * debugging.
+     */
     private static String slubDebug(boolean checkPoison) {
         // Without F, SLUB writes its poison and red zones, and never looks at them again.
         String poisoned = (checkPoison ? "FZP," : "ZP,") + String.join(",", POISONED_SLABS);
@@ -108,10 +118,13 @@ public final class BootParameters {
         return SLUB_DEBUG + String.join(";", poisoned, withoutDebugging, redZonesForTheRest);
     }
 
-    /** The parameters that charge kernel memory to cgroups, each followed by a space. */
+    /**
+     * The parameters that charge kernel memory to cgroups, each followed by a space. An empty {@code cgroup.memory=} is
+     * enough for that, because {@link #of} then leaves out its default {@code nokmem}.
+     */
     static String forKmemAccounting(int nodeMegabytes) {
-        // Poisoning free pages makes a THP several times as costly, so it is turned on only in the guest with kernel
-        // memory accounting, which is slower anyway.
+        // Poisoning free pages makes a THP several times as costly, which is too slow for every guest. A guest with
+        // kernel memory accounting is slower anyway, so poisoning is turned on here.
         String poison = nodeMegabytes <= MAX_POISONED_MEGABYTES ? PAGE_POISON + " " : "";
         return CGROUP_MEMORY + " " + poison;
     }

@@ -10,9 +10,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** The sources of pagetwin's own C programs, which are resources of this module. */
+/** The sources of pagetwin's own C programs, which are packed into this module's jar as resources. */
 public enum CSources {
+    /** The init process of a QEMU guest, which makes the system calls of a test. */
     EXECUTOR("executor"),
+    /** The QEMU plugin, which watches the guest's kernel. */
     PLUGIN("plugin");
 
     /** The header that {@link ProtocolHeader} generates. */
@@ -45,14 +47,17 @@ public enum CSources {
                 .replace("\n\n\n", "\n\n");
     }
 
-    /** Returns the names of a file and of all that it includes. Each file comes after those that it includes. */
+    /** Returns the name of a file, and those of all its direct and indirect includes. Each comes after its includes. */
     public List<String> withIncludes(String file) {
         List<String> ordered = new ArrayList<>();
         addAfterIncludes(file, new HashSet<>(), ordered);
         return ordered;
     }
 
-    /** Returns, by name, the text of the main file, of its headers, and of the C file beside each header. */
+    /**
+     * Returns the text of each file of the program, by file name. The files are found by following the includes of the
+     * main file. For each header {@code x.h}, the file {@code x.c} and its includes are added too, if it exists.
+     */
     public SortedMap<String, String> files() {
         SortedMap<String, String> files = new TreeMap<>();
         addTranslationUnit(program + ".c", files);
@@ -77,6 +82,7 @@ public enum CSources {
         }
     }
 
+    /** Adds a C file, its headers and their C files. Does nothing if the file was added before or does not exist. */
     private void addTranslationUnit(String source, Map<String, String> files) {
         if (files.containsKey(source) || CSources.class.getResource(resource(source)) == null) {
             return;

@@ -5,20 +5,22 @@ import java.util.BitSet;
 import java.util.stream.IntStream;
 
 /**
- * An immutable set of kernel instructions, such as those that a call has executed. Instructions are numbered as by
- * {@link Trace#instruction}.
+ * An immutable set of kernel instructions, such as those that one system call has executed. An instruction is
+ * identified by a number that is derived from its address, so neighbours have consecutive numbers (see {@link
+ * Trace#instruction}).
  *
- * <p>The set is stored as maximal runs of consecutive instructions: {3, 4, 5, 9} is {@code [3, 6, 9, 10]}. So it does
- * not depend on where interrupts have cut QEMU's translation blocks. {@code equals} does not compare the contents.
+ * <p>The set is stored as maximal runs of consecutive instructions: {3, 4, 5, 9} is {@code [3, 6, 9, 10]}. QEMU reports
+ * executed code in pieces, whose ends depend on interrupts. Merging the pieces gives the same array for the same set.
+ * Note that {@code equals} compares the array by identity.
  *
- * @param bounds the first instruction of each run and the one after its last, ascending
+ * @param bounds for each run, its first instruction and the instruction after its last, in ascending order
  */
 public record Code(int[] bounds) {
     public static final Code NONE = new Code(new int[0]);
 
     /**
-     * Merges ranges into a set. Each range has its start in the upper 32 bits, and its end in the lower 32. The array
-     * is sorted in place.
+     * Merges ranges into a set. Each range has its start in the upper 32 bits, and its exclusive end in the lower 32.
+     * The array is sorted in place.
      */
     static Code of(long[] ranges) {
         Arrays.sort(ranges);
@@ -72,12 +74,15 @@ public record Code(int[] bounds) {
         return new Code(Arrays.copyOf(intersection, count));
     }
 
-    /** Returns the index in {@code bounds} of the start of the first run that has this instruction or a later one. */
+    /**
+     * Finds the first run that contains this instruction or a later one, and returns the index of its start in
+     * {@code bounds}. For {@code [3, 6, 9, 10]}, instruction 4 gives index 0, and instruction 6 gives index 2.
+     */
     private int firstRunEndingAfter(int instruction) {
         int found = Arrays.binarySearch(bounds, instruction);
         // The index of the first bound above the instruction. A failed search returns -(insertion point) - 1.
         int nextBound = found < 0 ? -found - 1 : found + 1;
-        // Runs start at even indices.
+        // Round down to an even index, since runs start at even indices.
         return nextBound - nextBound % 2;
     }
 
@@ -85,7 +90,7 @@ public record Code(int[] bounds) {
     public boolean addToAndReportGrowth(BitSet known) {
         boolean added = false;
         for (int i = 0; i < bounds.length; i += 2) {
-            if (known.nextClearBit(bounds[i]) < bounds[i + 1]) {
+            if (hasUnknownInstruction(i, known)) {
                 known.set(bounds[i], bounds[i + 1]);
                 added = true;
             }
@@ -97,11 +102,16 @@ public record Code(int[] bounds) {
     public int countRunsNotCoveredBy(BitSet known) {
         int count = 0;
         for (int i = 0; i < bounds.length; i += 2) {
-            if (known.nextClearBit(bounds[i]) < bounds[i + 1]) {
+            if (hasUnknownInstruction(i, known)) {
                 count++;
             }
         }
         return count;
+    }
+
+    /** Whether the run that starts at {@code bounds[index]} has an instruction outside {@code known}. */
+    private boolean hasUnknownInstruction(int index, BitSet known) {
+        return known.nextClearBit(bounds[index]) < bounds[index + 1];
     }
 
     /** A hash that identifies the path taken through the kernel. Only the empty set has the hash 0. */

@@ -7,16 +7,21 @@ import java.util.stream.LongStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The kernel instructions that each call of a program has run, and the outcomes of the branches that the patch changes.
- * Each {@link Trace} has one log.
+ * Records which kernel instructions each call of a test program has run. A call is a system call or a memory access.
+ * For the conditional branches in the patch under test, the log also records whether they were taken. Each
+ * {@link Trace} has one log.
  *
- * <p>The QEMU plugin reports a block of consecutive instructions only when it runs for the first time in a request. The
- * blocks are kept as the plugin sends them: each {@code struct block} is packed into one {@code long}.
+ * <p>A test program can be paused between two calls, and continued later. The log of the continuation starts with a
+ * copy of the earlier log. Except for {@link #allInstructions}, the queries cover only the part since the last pause.
+ *
+ * <p>The data comes from pagetwin's QEMU plugin, in <em>blocks</em> of consecutive instructions. The plugin reports a
+ * block only the first time that it runs after the program was started or continued. Each block or branch outcome is
+ * one {@code long}:
  *
  * <pre>
- *                   bits 0 to 31           bits 32 to 63
- * a block           its first instruction  its length, from 1 to 65535
- * a branch outcome  the branch             Protocol.BRANCH_TAKEN or BRANCH_NOT_TAKEN, whose low 16 bits are 0
+ *                   bits 0 to 31              bits 32 to 63
+ * a block           its first instruction     its length, from 1 to 65535
+ * a branch outcome  the branch's instruction  Protocol.BRANCH_TAKEN or BRANCH_NOT_TAKEN, whose low 16 bits are 0
  * </pre>
  *
  * <p>So a branch outcome reads as a block of length 0, which covers no instruction.
@@ -28,7 +33,9 @@ final class CoverageLog {
     private record CoverageBatch(int call, long[] blocks) {}
 
     private final List<CoverageBatch> batches = new ArrayList<>();
+    /** The number of batches that were copied from the log before the last pause. */
     private int batchesBeforePause;
+    /** The result of {@link #allInstructions}; null until that is first called. */
     private @Nullable BitSet cachedInstructions;
 
     /** Fills this empty log with a copy of the log of a program that has paused. */
@@ -52,7 +59,7 @@ final class CoverageLog {
         return executed;
     }
 
-    /** Sets the bits of the instructions since the last pause. Returns whether one of them was not set before. */
+    /** Adds the instructions that ran since the last pause to a set. Returns whether the set has grown. */
     boolean markExecutedSincePause(BitSet executed) {
         return markExecuted(batchesSincePause(), executed);
     }
@@ -109,7 +116,7 @@ final class CoverageLog {
         return ((long) blockStart(block) << Integer.SIZE) | blockEnd(block);
     }
 
-    /** The first instruction of a block. The mask keeps the number in range, whatever the guest has sent. */
+    /** The first instruction of a block. The mask keeps the number in range even if the message is corrupt. */
     private static int blockStart(long block) {
         return (int) block & (Protocol.TEXT_INSTRUCTIONS - 1);
     }

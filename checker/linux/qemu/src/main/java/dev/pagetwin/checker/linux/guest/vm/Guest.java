@@ -20,16 +20,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * One QEMU process with a booted kernel, and the pipes to it. {@link QemuVm} builds on this class.
  *
- * <p>Requests go to QEMU's stdin, where pagetwin's QEMU plugin reads them. The plugin answers on stdout, in the
- * messages of {@link Protocol}. The kernel's console arrives on stderr. The plugin ends QEMU when its pipe closes, so
- * no guest outlives this process.
+ * <p>Requests, such as "run this test program", go to QEMU's stdin, where pagetwin's QEMU plugin reads them. The plugin
+ * passes them on to the <em>executor</em>, the guest's init process. The answers come from QEMU's stdout, as the
+ * messages of {@link Protocol}, and are collected in a {@link Trace}. The kernel's console arrives on stderr.
+ *
+ * <p>The plugin ends QEMU when its pipe closes, so no guest outlives this JVM.
  *
  * <p>Not thread-safe. Every method may throw {@link GuestException}.
  */
 final class Guest implements AutoCloseable {
     /**
-     * The thread that starts every QEMU, and never ends. A sandbox is killed when the thread that started it ends, and
-     * a VM in a {@link VmPool} outlives the search thread that asked for it.
+     * The thread that starts every QEMU, and never ends. QEMU runs in a sandbox, which is killed when the thread that
+     * started it ends. The calling thread may end too early, since a {@link VmPool} keeps its VMs for other threads.
      */
     private static final Executor STARTER = Executors.newSingleThreadExecutor(task -> {
         Thread thread = new Thread(task, "qemu-starter");
@@ -38,15 +40,15 @@ final class Guest implements AutoCloseable {
     });
 
     /**
-     * The wall-clock limit for an answer. It only catches a QEMU that has stopped running. The plugin detects a stalled
-     * kernel earlier, by counting instructions.
+     * The wall-clock limit for an answer, which matters only if QEMU itself hangs. If the guest's kernel hangs, the
+     * plugin notices that earlier, by counting instructions.
      */
     private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(5);
 
-    /** The wall-clock limit for a boot, which may run for several times as many instructions as a call. */
+    /** The wall-clock limit for a boot, which may run several times as many instructions as a system call may. */
     private static final Duration BOOT_TIMEOUT = ANSWER_TIMEOUT.multipliedBy(6);
 
-    /** A message starts with its type, the number of its call, and the size of its payload. */
+    /** A message starts with its type, the number of the test program's call that it is about, and its payload size. */
     private static final int HEADER_BYTES = 3 * Integer.BYTES;
 
     private static final int MAX_MESSAGE_BYTES = 1 << 24;
@@ -59,11 +61,11 @@ final class Guest implements AutoCloseable {
     private final Process qemu;
     private final DataInputStream messages;
     private final Console console;
-    /** What the guest has reported during its boot and warm-up. */
+    /** What the guest has reported during its boot, and during the requests with which QemuBoot then warms it up. */
     private final Trace bootTrace = new Trace();
 
     private @Nullable String missingForSnapshots;
-    /** Runs when a hook has stopped the guest for gdb. */
+    /** Runs when the plugin has stopped the guest at a breakpoint, so that the user can attach gdb. */
     private Runnable onWaitForGdb = () -> {};
 
     private int pageSize;
@@ -118,7 +120,7 @@ final class Guest implements AutoCloseable {
         return missingForSnapshots;
     }
 
-    /** Returns whether the guest takes requests. After a panic or a stall it takes only a restore. */
+    /** Returns whether the guest takes requests. After a panic or a stall, only {@link #restore} is allowed. */
     boolean acceptsRequests() {
         return !closed && !stalledOrPanicked;
     }
@@ -127,25 +129,26 @@ final class Guest implements AutoCloseable {
         return !qemu.isAlive();
     }
 
+    /** Returns the guest to a snapshot. This also works after a panic or a stall. */
     void restore(Protocol.Snapshot snapshot) {
         byte[] request = RequestEncoder.request(Protocol.Request.RESTORE, snapshot.ordinal());
         if (stalledOrPanicked) {
             stalledOrPanicked = false;
-            // Which CPU QEMU runs next depends on the CPU that it ran last, and after a crash that may be any CPU. So
-            // the snapshot is restored twice. The second restore then starts from the same CPU as in a run without a
-            // crash.
+            // After a crash, restore twice to keep the guest deterministic. Which virtual CPU QEMU runs first after a
+            // restore depends on the CPU that it ran last, and a crash can happen on any CPU. The second restore starts
+            // from the same CPU as it would without a crash.
             send(request);
         }
         send(request);
     }
 
-    /** Installs hooks for the next exchange. */
+    /** Installs hooks for the next {@link #exchange}: actions that the plugin takes at given kernel instructions. */
     void install(Hooks hooks) {
         onWaitForGdb = hooks.onWaitForGdb();
         send(RequestEncoder.hooks(hooks));
     }
 
-    /** Sends a request without waiting for an answer. If QEMU has ended, the next exchange says why. */
+    /** Sends a request without waiting for an answer. If QEMU has ended, the next {@link #exchange} reports why. */
     void send(byte[] request) {
         if (!acceptsRequests()) {
             throw new GuestException("the guest has ended");
@@ -192,6 +195,7 @@ final class Guest implements AutoCloseable {
     /** Reads messages until one ends the request. Completing {@code answeredInTime} turns the watchdog off. */
     private void receive(Trace trace, CompletableFuture<Boolean> answeredInTime) throws IOException {
         Protocol.Message type;
+        boolean requestEnded;
         do {
             ByteBuffer header = readBytes(HEADER_BYTES);
             type = MESSAGES[header.getInt()];
@@ -199,7 +203,9 @@ final class Guest implements AutoCloseable {
             int payloadBytes = Objects.checkIndex(header.getInt(), MAX_MESSAGE_BYTES);
             ByteBuffer payload = readBytes(payloadBytes);
             switch (type) {
+                // The executor waits for the next request.
                 case READY -> pageSize = payload.getInt();
+                // This QEMU cannot take snapshots.
                 case LACKING ->
                     missingForSnapshots =
                             StandardCharsets.US_ASCII.decode(payload).toString();
@@ -210,8 +216,12 @@ final class Guest implements AutoCloseable {
                 }
                 default -> trace.add(type, call, payload);
             }
+            // RESET means that the machine has reset itself, as it does after a panic.
             stalledOrPanicked = type == Protocol.Message.STALL || type == Protocol.Message.RESET;
-        } while (!stalledOrPanicked && type != Protocol.Message.READY && type != Protocol.Message.STEP);
+            // STEP means that the test program has paused between two calls.
+            requestEnded = stalledOrPanicked || type == Protocol.Message.READY || type == Protocol.Message.STEP;
+        } while (!requestEnded);
+        // trace.add() has already recorded how the request ended. Keep that, and add the console output.
         trace.finish(trace.end(), console.awaitOutputOfRequest());
         if (type == Protocol.Message.RESET && !trace.console().contains("Kernel panic")) {
             close();

@@ -6,13 +6,17 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * An excerpt of the kernel's memory state after a call, which the plugin's {@code state.c} reads from the kernel's data
- * structures. The excerpt starts from the first and the last page of the call's range. It has each page frame and swap
- * slot that these two pages used before or after the call. It also has every page table entry that refers to one of
- * these frames or slots.
+ * A small excerpt of a guest kernel's memory state, taken after a system call or memory access of a test. pagetwin's
+ * QEMU plugin reads it from the kernel's data structures, in {@code state.c}.
+ *
+ * <p>The excerpt is about two virtual pages: the first and the last page of the range that the call has worked on.
+ *
+ * @param frames the page frames that the two pages used before or after the call
+ * @param slots the swap slots that the two pages used before or after the call
+ * @param mappings every page table entry that refers to one of these frames or slots
  */
 public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> mappings) {
-    /** The value of a {@code slot} field that names no swap entry. */
+    /** The value of {@link Frame#slot} or {@link Mapping#slot} if there is no swap slot. */
     public static final long NO_SLOT = 0;
 
     /** The width of a swap entry's offset. The device's number is above it. */
@@ -22,8 +26,11 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
     public enum Flag {
         FREE,
         ANONYMOUS,
+        /** {@code PG_anon_exclusive}. */
         EXCLUSIVE,
+        /** {@code PG_mte_tagged}: the page's tags are initialised. */
         TAGGED,
+        /** {@code PG_mte_lock}: the initialisation of the page's tags has begun. */
         TAG_LOCK,
         PINNED,
         /** The page is allocated, but is neither anonymous nor in a file. No process may map it. */
@@ -33,18 +40,20 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
     /** The state of a slot in {@code swap_map} or the swap table. */
     public enum Use {
         FREE,
-        /** The slot has no swap entry, and is in the swap cache or in the swap slot cache. */
+        /** No swap entry refers to the slot, but the swap cache or the swap slot cache holds it. */
         CACHED,
         /** Swap entries refer to the slot. */
         COUNTED,
+        /** The slot belongs to a shmem file. */
         SHMEM
     }
 
     /**
      * A page frame.
      *
-     * @param references the folio's refcount, without the references that its other pages account for
-     * @param slot the swap entry under which the swap cache has the page
+     * @param flags one bit for each {@link Flag}, by ordinal
+     * @param references the folio's refcount, minus the references that belong to the folio's other pages
+     * @param slot the page's swap entry if the page is in the swap cache, and otherwise {@link GuestState#NO_SLOT}
      */
     public record Frame(long pfn, long flags, long mapcount, long references, long slot) {
         public boolean is(Flag flag) {
@@ -69,12 +78,15 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
     }
 
     /**
-     * A PTE, the part of a PMD mapping for one page, or a swap entry.
+     * What a page table says about one virtual page. The entry is a present PTE, a PMD mapping, or a swap entry.
      *
-     * @param process the process's index in the kernel's list, among those that have an address space
+     * @param process the process's index in the kernel's task list, counting only processes with an address space
+     * @param descriptor the raw bits of the entry
+     * @param pfn the mapped frame; 0 for a swap entry
+     * @param slot the swap entry, or {@link GuestState#NO_SLOT} if the page is present
      * @param exclusive whether a swap entry is marked exclusive
-     * @param blockFolios 0 unless the entry is part of a contpte block or a PMD mapping; then 1 if the block's first
-     *     and last page are in the same folio, and 2 if they are not
+     * @param blockFolios for an entry in a contpte block or a PMD mapping: 1 if the first and the last page of the
+     *     block are in the same folio, and 2 if they are not. For any other entry, 0
      */
     public record Mapping(
             int process, long address, long descriptor, long pfn, long slot, boolean exclusive, int blockFolios) {

@@ -11,12 +11,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Tells the QEMU plugin where one kernel build keeps its data: addresses of variables, offsets of fields, and
- * constants, each under a name such as {@code TASK_MM}. A build finds them with {@code layout.c}.
+ * Tells pagetwin's QEMU plugin where one kernel build keeps its data: addresses of variables, offsets of fields, and
+ * constants. Each value has a name. For example, {@code TASK_MM} is the offset of {@code mm} in {@code task_struct}.
+ * pagetwin gets the values by compiling {@code layout.c} against the kernel, and {@link #argument} passes them on.
  *
- * <p>The plugin needs them to read pages and swap slots ({@link GuestState}) and to record a {@link Footprint}.
- * If a value is missing, the plugin skips the data for which it would need that value. {@link #argument} passes the
- * values to the plugin.
+ * <p>The plugin needs the values for two things: to read the state of pages and swap slots ({@link GuestState}), and to
+ * record a <em>footprint</em>, the list of a system call's accesses to kernel memory ({@link Footprint}). If a value is
+ * missing, the plugin skips the data that depends on it.
  */
 public record Layout(Map<String, Long> values) {
     /** The empty layout of a kernel that pagetwin has not built. */
@@ -25,17 +26,17 @@ public record Layout(Map<String, Long> values) {
     /** A name (group 1), followed by a hexadecimal address (group 2) or a decimal number (group 3). */
     private static final Pattern LINE = Pattern.compile("(?m)^([A-Z_]+) (?:0x(\\p{XDigit}{16})|(-?\\d{1,18}))$");
 
-    /** The values by which a footprint tells task context from interrupts, and private memory from shared. */
+    /** The names needed for a footprint, which leaves out interrupts, the task's own memory and per-CPU data. */
     private static final List<String> FOOTPRINT_NAMES = List.of(
             "PREEMPT_COUNT", "INTERRUPT_MASK", "TASK_BYTES", "STACK_BYTES", "__PER_CPU_START", "PCPU_UNIT_SIZE");
 
     /**
-     * A function that the page allocator calls, through which the plugin sees frames being freed. Without this hook,
-     * the plugin notices a frame that was freed too early only if the frame is also overwritten.
+     * The name for the address of a function that the page allocator calls. The plugin watches this function to see
+     * frames being freed. Otherwise it notices a frame that was freed too early only if the frame is also overwritten.
      */
     private static final String ALLOCATOR_HOOK = "__PAGE_TABLE_CHECK_ZERO";
 
-    /** A mask of page flags; 0 without {@code CONFIG_MEMORY_FAILURE}. */
+    /** The name for the mask of {@code PG_hwpoison}. The mask is 0 without {@code CONFIG_MEMORY_FAILURE}. */
     private static final String POISON = "POISON_MASK";
 
     /** The parts of the kernel's state that the plugin can read. Each part also needs all earlier parts. */
@@ -44,7 +45,9 @@ public record Layout(Map<String, Long> values) {
                 + " PRESENT_INVALID SPECIAL MEMSTART_ADDR VMEMMAP PAGE_BYTES PAGE_HEAD PAGE_MAPCOUNT FOLIO_REFCOUNT"
                 + " FOLIO_MAPPING FOLIO_ORDER FOLIO_ENTIRE_MAPCOUNT FOLIO_SWAP MAPPING_ANON PIN_BIAS PG_HEAD PG_LRU"
                 + " PG_DIRTY PG_SWAPBACKED PG_SWAPCACHE PG_EXCLUSIVE PG_TAGGED PG_TAG_LOCK"),
-        /** The counts are in {@code swap_map}, or in the swap table of Linux 7. */
+        /**
+         * Needs the first group of names, and either the second (for {@code swap_map}) or the third (Linux 7's table).
+         */
         SWAP_SLOTS(
                 "SWAP_INFO SWAP_TYPES SWAP_SLOTS SWAP_TYPE_SHIFT PTE_TYPE_SHIFT PTE_TYPE_BITS PTE_OFFSET_SHIFT"
                         + " PTE_OFFSET_BITS PTE_EXCLUSIVE",
@@ -52,12 +55,13 @@ public record Layout(Map<String, Long> values) {
                 "CLUSTERS CLUSTER_BYTES CLUSTER_TABLE CLUSTER_SLOTS TABLE_COUNT_SHIFT TABLE_COUNT_MAX SHMEM_SWAPLIST"),
         SAVED_TAGS("MTE_PAGES XARRAY_HEAD NODE_SHIFT NODE_SLOTS NODE_SIZE");
 
-        /** The required names, followed by the alternative groups of names. */
+        /** The groups of names, as the constructor describes them. */
         private final List<List<String>> groups;
 
         /**
-         * Each argument is a list of names, separated by spaces. All names of the first are required. Any further
-         * arguments are alternatives for different kernel versions, of which one must be complete.
+         * Each argument is a group of names, separated by spaces. All names of the first group are required. Any
+         * further groups are alternatives for different kernel versions, and the layout must have all names of one of
+         * them.
          */
         Part(String... groups) {
             this.groups =
@@ -88,15 +92,15 @@ public record Layout(Map<String, Long> values) {
     }
 
     /**
-     * The missing names that prevent the plugin from reading a part. Where a part has alternative groups of names, the
-     * group with the fewest missing names counts.
+     * Returns the names that this layout lacks for reading a part and all earlier parts. Among alternative groups of
+     * names, the group with the fewest missing names is chosen.
      */
     public List<String> missing(Part part) {
         List<String> missing = new ArrayList<>();
         for (Part needed : List.of(Part.values()).subList(0, part.ordinal() + 1)) {
-            missing.addAll(missing(needed.requiredNames()));
+            missing.addAll(missingAmong(needed.requiredNames()));
             needed.alternativeGroups().stream()
-                    .map(this::missing)
+                    .map(this::missingAmong)
                     .min(Comparator.comparingInt(List::size))
                     .ifPresent(missing::addAll);
         }
@@ -105,10 +109,10 @@ public record Layout(Map<String, Long> values) {
 
     /** The missing names that prevent the plugin from recording a {@link Footprint}. */
     public List<String> missingForFootprints() {
-        return missing(FOOTPRINT_NAMES);
+        return missingAmong(FOOTPRINT_NAMES);
     }
 
-    private List<String> missing(List<String> names) {
+    private List<String> missingAmong(List<String> names) {
         return names.stream().filter(name -> !values.containsKey(name)).toList();
     }
 
@@ -120,12 +124,15 @@ public record Layout(Map<String, Long> values) {
                 .flatMap(List::stream);
     }
 
-    /** Returns the value of the plugin's {@code layout} option. The values of an unusable group are 0. */
+    /**
+     * Returns the value of the plugin's {@code layout} option: all values in hexadecimal, separated by colons. A whole
+     * group is sent as zeros if one of its names is missing, or if its part cannot be read.
+     */
     String argument() {
         StringJoiner argument = new StringJoiner(":");
         for (Part part : Part.values()) {
             for (List<String> group : part.groups) {
-                boolean usable = missing(part).isEmpty() && missing(group).isEmpty();
+                boolean usable = missing(part).isEmpty() && missingAmong(group).isEmpty();
                 group.forEach(name -> argument.add(Long.toHexString(usable ? values.getOrDefault(name, 0L) : 0)));
             }
         }

@@ -6,8 +6,9 @@ import java.util.regex.Pattern;
 
 /**
  * The memory options that a kernel's config turns on by default: init_on_alloc, CMA, MGLRU and KASAN with hardware
- * tags. Guests normally boot with these off. For a kernel that pagetwin has built with them, {@link #parameters} keeps
- * them on, and {@link #describeActiveOptions} checks what the booted kernel really uses.
+ * tags. pagetwin normally boots its QEMU guests with these options off. But if the config of a kernel that pagetwin has
+ * built asks for them, {@link #parameters} keeps them on. After the boot, {@link #describeActiveOptions} tells which
+ * options the kernel really uses.
  *
  * @param cmaMegabytes the size of the CMA area; 0 if there is none
  */
@@ -36,32 +37,37 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
     }
 
     /**
-     * Enlarges the CMA area to the size of its node's other memory. The page allocator takes from CMA first only while
-     * that has most of the free pages.
+     * Enlarges the CMA area, if there is one, so that programs really get pages from it. The page allocator prefers CMA
+     * only while CMA has more than half of the free pages.
+     *
+     * @param otherMegabytes the memory of the NUMA node outside the CMA area
      */
     public MemoryOptions withCmaAtLeast(int otherMegabytes) {
         int enlarged = cmaMegabytes == 0 ? 0 : Math.max(cmaMegabytes, otherMegabytes);
         return new MemoryOptions(initOnAlloc, enlarged, mglru, hardwareKasan);
     }
 
-    /** The kernel parameters that override those of {@link VmConfig}, each followed by a space. */
+    /**
+     * The kernel parameters that turn these options on, each followed by a space. They override the guest's defaults.
+     */
     public String parameters(int nodeMegabytes) {
         StringBuilder words = new StringBuilder(equals(NONE) ? "" : VERBOSE_BOOT);
         if (initOnAlloc) {
-            // Page poisoning would turn it off again.
+            // Page poisoning must be off, because the kernel ignores init_on_alloc while it is on.
             words.append("init_on_alloc=1 page_poison=0 ");
         }
         if (cmaMegabytes > 0) {
-            // By default the CMA area lies in the last node, but programs get their pages from the first.
+            // Put the CMA area into the first NUMA node, where programs get their pages. By default it is in the last.
             int start = VmConfig.RAM_BASE_MEGABYTES;
             words.append("cma=" + cmaMegabytes + "M@" + start + "M-" + (start + nodeMegabytes) + "M ");
         }
         if (mglru) {
-            // This parameter is for the executor, not for the kernel.
+            // This parameter is not for the kernel. It tells pagetwin's init process in the guest to leave MGLRU on.
             words.append("keep_mglru=1 ");
         }
         if (hardwareKasan) {
-            // The stack depot grows with each new path to an allocator, which would count as a leak.
+            // KASAN's stack depot grows with each new call path to an allocator, and pagetwin would report that as a
+            // leak.
             words.append("kasan.stacktrace=off ");
         }
         return words.toString();
@@ -74,10 +80,11 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
 
     /** Whether a guest boots with any of these options. */
     public static boolean areUsedBy(VmConfig guest) {
+        // parameters() adds VERBOSE_BOOT exactly if an option is on.
         return guest.parameters().contains(VERBOSE_BOOT);
     }
 
-    /** Asks a guest that has just booted with {@link #parameters} which options are on, in a phrase for each. */
+    /** Asks a guest that has just booted with {@link #parameters} about each option. Returns phrases like "no CMA". */
     public static List<String> describeActiveOptions(Vm vm) {
         return describeActiveOptions(
                 vm.bootTrace().console(),

@@ -7,20 +7,22 @@ import java.nio.ByteBuffer;
 import java.util.stream.IntStream;
 
 /**
- * Decodes a {@code struct event} of the QEMU plugin into the specification's {@link MmuEvent}, for {@link MmuTrace}. A
- * message holds an array of these structs, so the methods take the message and the byte offset {@code at} of one event.
+ * Decodes what pagetwin's QEMU plugin reports about a kernel's work on page tables and TLBs. Each {@code struct event}
+ * becomes an {@link MmuEvent}, which the specification can check. A message of the plugin holds an array of these
+ * structs, so the methods take the message and the byte offset {@code at} of one event.
  *
- * <p>Three fields of the struct are named after their use in a store to a page table. Other types of event reuse them:
+ * <p>{@link Event} describes the types of event. The meaning of the fields {@code was}, {@code now} and {@code atomic}
+ * depends on the type, and their names fit only STORE, a store to a page table:
  *
  * <pre>
  * type         was              now                             atomic
  * STORE        the old entry    the new entry                   the store has also read the old entry
- * PLACEHOLDER                   the new, invalid entry
- * TLBI, DSB    the instruction  its operand
- * REVOKE                        the length in bytes             reads are revoked too
- * RETURN                        0 if the system call succeeded
- * RECYCLE                       log2 of the number of frames
- * TAG_FILL                                                      a whole page's tags are initialised or restored
+ * PLACEHOLDER  -                the new entry, which is invalid -
+ * TLBI, DSB    the instruction  its operand                     -
+ * REVOKE       -                the length in bytes             read access is revoked, not only write access
+ * RETURN       -                0 if the system call succeeded  -
+ * RECYCLE      -                log2 of the number of frames    -
+ * TAG_FILL     -                -                               a whole page's tags are initialised or restored
  * </pre>
  */
 final class MmuEventDecoder {
@@ -46,6 +48,7 @@ final class MmuEventDecoder {
     private MmuEventDecoder() {}
 
     static MmuEvent decode(ByteBuffer bytes, int at) {
+        // The log2 of the page size.
         int pageBits = bytes.get(at + PAGE_BITS_OFFSET);
         int cpu = bytes.get(at + CPU_OFFSET);
         int asid = (int) bytes.getLong(at + ASID_OFFSET);
@@ -55,6 +58,7 @@ final class MmuEventDecoder {
         long was = bytes.getLong(at + WAS_OFFSET);
         long now = bytes.getLong(at + NOW_OFFSET);
         boolean atomic = bytes.get(at + ATOMIC_OFFSET) != 0;
+        // The log2 of the bytes that the page table entry covers.
         int shift = bytes.get(at + SHIFT_OFFSET);
         return switch (TYPES[bytes.get(at)]) {
             case STORE ->
@@ -66,23 +70,30 @@ final class MmuEventDecoder {
                         // One bit for each CPU that has run this address space.
                         bytes.get(at + CPUS_OFFSET),
                         thread);
-            case PLACEHOLDER -> new MmuEvent.Placeholder(entry(asid, page, pageBits, shift), now != 0, thread);
-            case TLBI -> Arm64Decoder.tlbi((int) was, now, pageBits, cpu);
-            case DSB -> Arm64Decoder.dsb((int) was, cpu);
-            case REVOKE -> new MmuEvent.Revoking(asid, page, page + pagesRoundedUp(now, pageBits), atomic, thread);
-            case RETURN -> new MmuEvent.Returned(asid, thread, now == 0);
+            // An invalid PTE has changed to another invalid value, such as a swap entry.
+            case PLACEHOLDER ->
+                new MmuEvent.Placeholder(entry(asid, page, pageBits, shift), /* set= */ now != 0, thread);
+            case TLBI -> Arm64Decoder.tlbi(/* instruction= */ (int) was, /* operand= */ now, pageBits, cpu);
+            case DSB -> Arm64Decoder.dsb(/* instruction= */ (int) was, cpu);
+            // A system call such as munmap or mprotect is about to revoke access to a range.
+            case REVOKE -> {
+                long end = page + pagesRoundedUp(now, pageBits);
+                yield new MmuEvent.Revoking(asid, page, end, /* reads= */ atomic, thread);
+            }
+            case RETURN -> new MmuEvent.Returned(asid, thread, /* succeeded= */ now == 0);
             case ORDER -> new MmuEvent.Ordered();
             case CLEAN_FOLIO -> new MmuEvent.CleanFolio(page, thread);
             case UNLOCK -> new MmuEvent.Unlocked(thread);
             case END -> new MmuEvent.Ended(asid);
             case IDLE -> new MmuEvent.Idle();
             case FILL -> new MmuEvent.Filled(page, thread);
-            case RECYCLE -> new MmuEvent.Recycled(page, 1L << now);
-            case TAG_FILL -> new MmuEvent.TagsFilled(page, atomic, thread);
+            // Frames went to or came from the page allocator.
+            case RECYCLE -> new MmuEvent.Recycled(page, /* frames= */ 1L << now);
+            case TAG_FILL -> new MmuEvent.TagsFilled(page, /* wholePage= */ atomic, thread);
         };
     }
 
-    /** Identifies a page table entry that covers {@code 1 << shift} bytes, with pages of {@code 1 << pageBits}. */
+    /** Identifies the page table entry that starts at the virtual page {@code page}, and covers 2^shift bytes. */
     private static MmuEvent.Entry entry(int asid, long page, int pageBits, int shift) {
         long pages = 1L << (shift - pageBits);
         // The number of neighbouring entries that the contiguous bit joins at this level.
@@ -108,7 +119,7 @@ final class MmuEventDecoder {
         return 1 << bytes.get(at + PAGE_BITS_OFFSET);
     }
 
-    /** The CPU's level of FEAT_BBM, as the first event of a message reports it. */
+    /** The CPU's level of FEAT_BBM, which relaxes break-before-make. It is read from the first event of a message. */
     static int bbmLevel(ByteBuffer bytes) {
         return bytes.get(BBM_LEVEL_OFFSET);
     }

@@ -12,14 +12,17 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a kernel has done to user page tables and TLBs during a request. The oracles {@link #check} it against the
- * specification's rules, and ask for the {@link #origin} of an event that breaks a rule.
+ * What a kernel in QEMU has done to user page tables and TLBs while it ran a test program. A caller can {@link #check}
+ * the events against the specification's rules, and then ask for the {@link #origin} of an event that breaks a rule.
  *
- * <p>The QEMU plugin reports each store to a page table, each TLB invalidation, each barrier and a few other events.
- * This class keeps both the decoded events and the raw messages, from which a kernel stack is decoded only on demand.
+ * <p>pagetwin's QEMU plugin reports each store to a page table, each TLB invalidation, each barrier and a few other
+ * events. This class keeps the decoded events. It also keeps the plugin's raw messages, so that it can decode the
+ * kernel stack of an event on demand.
  */
 public final class MmuTrace {
-    /** One message of the plugin, with the index in {@link #events} of its first event. */
+    /**
+     * One message of the plugin. {@code call} is as in {@link Origin}, and {@code firstEvent} indexes {@link #events}.
+     */
     private record Message(int call, int firstEvent, ByteBuffer bytes) {}
 
     private final List<Message> messages = new ArrayList<>();
@@ -28,7 +31,8 @@ public final class MmuTrace {
     /**
      * Where an event comes from.
      *
-     * @param call the number of the first call of the test program that returned after the event, or 0 if none did
+     * @param call the number of the test program's call (a system call or a memory access) that was the next to return
+     *     after the event; 0 if no call returned
      * @param stack the kernel stack: the address of the instruction, the link register, and the return addresses.
      *     Empty for a barrier, and for a return to user space
      * @param pageSize in bytes
@@ -46,7 +50,8 @@ public final class MmuTrace {
 
     /**
      * Checks the events against the specification's rules for page tables and TLBs, up to the first failure.
-     * {@code granted} has the exceptions to these rules that apply to the program.
+     *
+     * @param granted the deliberate departures from these rules that the kernel is allowed in this test program
      */
     public MmuChecks check(Set<Exemption> granted) {
         return MmuChecks.untilFailure(events, bbmLevel(), granted);
@@ -62,7 +67,7 @@ public final class MmuTrace {
     }
 
     /**
-     * Returns where an event comes from. The event is found by identity, since equal events may have other origins.
+     * Returns where an event comes from. The event is found by identity, since two equal events may differ in origin.
      *
      * @throws java.util.NoSuchElementException if the event is not one of this trace
      */
@@ -83,13 +88,13 @@ public final class MmuTrace {
         int at = (index - message.firstEvent) * MmuEventDecoder.EVENT_BYTES;
         long[] stack = MmuEventDecoder.kernelStack(message.bytes, at);
         int pageSize = MmuEventDecoder.pageSize(message.bytes, at);
-        int call = Math.max(0, message.call); // Protocol.NO_CALL is negative
+        int call = Math.max(0, message.call); // turns Protocol.NO_CALL, which is -1, into 0
         return new Origin(call, stack, pageSize, bbmLevel());
     }
 
     /**
-     * Decodes a PTE, or decodes a PMD mapping as if it were a PTE. Returns null for an invalid entry. {@code pageSize}
-     * is in bytes.
+     * Decodes the bits of an entry that maps memory: a PTE, or a PMD mapping, which is decoded as if it were a PTE.
+     * Returns null for an invalid entry. {@code pageSize} is in bytes.
      */
     public static @Nullable Descriptor leaf(long bits, int pageSize) {
         int pageBits = Integer.numberOfTrailingZeros(pageSize);

@@ -4,14 +4,14 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * The binary format in which three parties talk to each other:
+ * The binary format in which pagetwin talks to a kernel that runs in QEMU. There are three parties:
  *
  * <ul>
- *   <li>Java sends a {@link Request}, such as "run this program", and collects the answers in a {@link Trace}.
+ *   <li>Java sends a {@link Request}, such as "run this test program", and collects the answers in a {@link Trace}.
  *   <li>The <em>plugin</em> runs inside QEMU. It passes requests on to the guest, observes the kernel from outside, and
  *       sends {@link Message}s to Java.
- *   <li>The <em>executor</em> is the guest's init process. It makes the calls of a program, and reaches the plugin
- *       through the {@link #HYPERCALL} instruction.
+ *   <li>The <em>executor</em> is the guest's init process. It runs the test program, and reaches the plugin through the
+ *       {@link #HYPERCALL} instruction.
  * </ul>
  *
  * <p>This class has the constants and the types of requests and messages. {@link ProtocolHeader} turns them into
@@ -19,24 +19,25 @@ import java.nio.ByteOrder;
  * is sent as its ordinal, and all numbers are little-endian.
  */
 public final class Protocol {
-    // Test programs, which are lists of calls.
+    // Test programs. A test program is a list of calls, which are system calls or memory accesses. Call 0 is the setup,
+    // which configures the guest. A program can pause between two calls, and be continued later.
 
-    /** The most calls in a program, with its setup. */
+    /** The maximum number of calls in a test program, including its setup. */
     public static final int MAX_CALLS = 4096;
 
-    /** Stands for the number of a call where there is none, as for a program that does not pause. */
+    /** The call number that means "no call". A request gives it as the place to pause if there is to be no pause. */
     static final int NO_CALL = -1;
 
     /** A call that runs for this many instructions has stalled. */
     public static final int STALL_INSTRUCTIONS = 250_000_000;
 
     /**
-     * The call {@code observe} reports the state of this many pages: the first, a middle and the last page of its
-     * range.
+     * The number of pages whose state an {@code observe} call reports. Such a call inspects a range, and samples its
+     * first page, a middle page and its last page.
      */
     public static final int SAMPLES = 3;
 
-    /** The exit code of a process that cannot go on after an {@link ExecutorError}. */
+    /** The exit code of a guest process that gives up because the executor's own work has failed. */
     public static final int EXIT_AFTER_ERROR = 125;
 
     // The guest.
@@ -51,8 +52,8 @@ public final class Protocol {
     static final int IMAGE_MEGABYTES = 512;
 
     /**
-     * After the boot, every byte of a free page and of the swap slots on a loop device has this value. A call that
-     * reads the value has seen memory that nobody has initialised.
+     * After the boot, every byte of the free pages has this value. So does every byte of the swap slots on a loop
+     * device. A call that reads the value has seen memory that nobody has initialised.
      */
     public static final int STALE_DATA = 99;
 
@@ -62,7 +63,9 @@ public final class Protocol {
     /** The instruction by which the executor calls the plugin: {@code movz xzr, 0x7e57}, which does nothing. */
     public static final int HYPERCALL = 0xd28fcaff;
 
-    /** A pseudo path. Reading it makes the plugin count the kernel's own page tables. */
+    /**
+     * The path of a file that does not exist. When asked to read it, the plugin counts the kernel's own page tables.
+     */
     public static final String KERNEL_PAGE_TABLES = "/plugin/kernel_page_tables";
 
     /** The character that ends the console output of one request. */
@@ -77,8 +80,9 @@ public final class Protocol {
     public static final int TEXT_INSTRUCTIONS = 1 << 24;
 
     /**
-     * A special value for the {@code count} of a {@code struct block}. A block normally reports {@code count} kernel
-     * instructions that have run. With this value it reports that a branch in the patch was not taken.
+     * A special value for the field {@code count} of {@code struct block}. That struct normally reports {@code count}
+     * consecutive kernel instructions that have run. With this value, it reports that a conditional branch in the patch
+     * under test was not taken.
      */
     static final int BRANCH_NOT_TAKEN = 1 << 16;
 
@@ -90,7 +94,7 @@ public final class Protocol {
 
     // Settings: lines that the executor writes at boot to files such as sysctls.
 
-    /** The most {@link Setting}s of a guest. */
+    /** The maximum number of {@link Setting}s of a guest. */
     public static final int MAX_SETTINGS = 64;
 
     /** The bytes for the path of a setting's file. */
@@ -106,10 +110,12 @@ public final class Protocol {
      */
     public static final String COMMAND_FILE = "command";
 
-    /** The most bytes in {@link #COMMAND_FILE}. */
+    /** The maximum size of {@link #COMMAND_FILE} in bytes. */
     public static final int COMMAND_SIZE = 2048;
 
-    /** The initramfs file with the start of an ext4 image, which is the working directory of a user's program. */
+    /**
+     * The initramfs file with the first part of an ext4 image. The image is the working directory of a user's program.
+     */
     public static final String COMMAND_DISK = "work.img";
 
     /** The full size of the ext4 image of {@link #COMMAND_DISK}. */
@@ -122,7 +128,7 @@ public final class Protocol {
      * What Java asks of the guest. Below, "the argument" means the field {@code argument} of {@code struct request}.
      */
     enum Request {
-        /** Runs a program, or continues a paused one. Pauses before the call whose number is the argument. */
+        /** Runs a test program, or continues a paused one. The argument is the number of the call to pause before. */
         RUN,
         /** Lets the kernel finish deferred work. See {@link Vm#settle}. */
         SETTLE,
@@ -134,8 +140,8 @@ public final class Protocol {
          */
         SCRIBBLE,
         /**
-         * Appends to a file, or makes a directory. The bytes follow the request, where {@link #RUN} has its calls. The
-         * argument is the number of bytes.
+         * Appends to a file, or makes a directory. The argument is the number of bytes to append. These bytes follow
+         * the request.
          */
         WRITE,
         /** Starts the user's program. See {@link Vm#execute}. */
@@ -176,8 +182,8 @@ public final class Protocol {
         /** The kernel has refused a setting. */
         REFUSED_SETTING,
         /**
-         * The executor is between two steps. A step is one call, together with any calls that race with it. Java gets
-         * this message only if the program pauses there.
+         * The executor is between two steps of a test program. A step is one call, together with any calls that race
+         * with it in other threads. Java gets this message only if the program pauses there.
          */
         STEP,
         /** The executor asks the plugin for a call of the program. */
@@ -188,7 +194,7 @@ public final class Protocol {
         ACCESS,
         /** A call has returned: a {@link Trace.Completion}. */
         RESULT,
-        /** The page table entries of the pages under test, after a step. */
+        /** The page table entries of the memory that the test program works on, after a step. */
         PAGE_TABLES,
         /** The states of the pages that an {@code observe} call has looked at. */
         PAGE_STATES,
@@ -207,11 +213,11 @@ public final class Protocol {
         /** Operations on page tables and TLBs; see {@link Event}. */
         EVENTS,
         /**
-         * The kernel's frames, swap slots and mappings after a step: a {@link GuestState}. Empty if the kernel was
-         * still at work on user memory.
+         * The kernel's frames, swap slots and mappings after a step: a {@link GuestState}. Empty if the plugin could
+         * not read them, because the kernel was still changing user memory.
          */
         STATE,
-        /** A number of instructions that the guest has run. */
+        /** A number of instructions that the guest has run, which Java adds to the total of the trace. */
         WORK,
         /** A process of the program has ended early. Carries its wait status. */
         DIED,
@@ -219,7 +225,7 @@ public final class Protocol {
         STALL,
         /** The machine has reset itself, as it does after a panic. */
         RESET,
-        /** This QEMU cannot take snapshots. Carries what it lacks. */
+        /** This QEMU cannot take snapshots. Carries the name of the missing feature. */
         LACKING,
         /** The plugin has installed the fast paths of {@code fastpath.c}, which speed up QEMU. */
         FAST_PATHS,
@@ -246,7 +252,7 @@ public final class Protocol {
         TLBI,
         /** A data synchronisation barrier, which waits for earlier TLBIs. */
         DSB,
-        /** A call is about to revoke access to a range. */
+        /** A system call such as munmap or mprotect is about to revoke access to a range. */
         REVOKE,
         /** A thread has returned to user space. */
         RETURN,

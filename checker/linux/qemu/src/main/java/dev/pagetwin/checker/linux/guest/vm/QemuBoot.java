@@ -13,20 +13,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>Start QEMU, and wait for the kernel to boot.
- *   <li>Warm the kernel up, and fill its free pages with stale data and MTE tags, so that a test notices if it is given
- *       uninitialised memory. The result is the VM's initial state.
+ *   <li>Warm the kernel up, and fill its free pages with known "stale" data and MTE tags, so that a test notices if it
+ *       is given uninitialised memory. The result is the VM's initial state.
  *   <li>Save that state, and test that this QEMU's snapshots work. If they do not, the VM will return to earlier states
  *       by booting again.
  * </ol>
+ *
+ * <p>Two parts of pagetwin serve the requests that are sent here: its QEMU plugin, and the <em>executor</em>, which is
+ * the guest's init process.
  */
 final class QemuBoot {
     /**
-     * The empty program, which warms the kernel up. A bug that shows during the warm-up cannot be reported with a
-     * program that reproduces it, so the warm-up runs as little of the kernel as it can.
+     * A test program that only configures the guest, and makes no other call. It is used to warm the kernel up. The
+     * warm-up should run as little kernel code as possible, because a bug that shows there cannot be reported with a
+     * test program that reproduces it.
      */
     private static final Program EMPTY_PROGRAM = new Program(Call.of(CallType.SETUP), List.of());
 
-    // The arguments of Request.SCRIBBLE.
+    // The arguments of Request.SCRIBBLE, the request that overwrites free pages.
     private static final int SCRIBBLE_DATA = 0;
     private static final int SCRIBBLE_DATA_AND_TAGS = 1;
 
@@ -42,7 +46,7 @@ final class QemuBoot {
         Guest guest = bootAndWarmUp(config);
         String missing = guest.missingForSnapshots();
         if (missing != null) {
-            // Without snapshots the executor writes the stale tags in place of the plugin, and it reaches only 8 MB.
+            // The plugin cannot write the stale tags in this QEMU. The executor has written them, but only to 8 MB.
             return new QemuVm(config, guest, "QEMU lacks " + missing + "; also, only 8 MB of free pages hold tags");
         }
         // The snapshots cannot be tested if the kernel has crashed during its boot. The caller sees the crash in the
@@ -63,13 +67,13 @@ final class QemuBoot {
      */
     static Guest bootAndWarmUp(VmConfig config) {
         Guest guest = Guest.boot(config);
-        // With snapshots, the plugin puts the stale tags on free pages. Without them, SCRIBBLE has to do that.
+        // If this QEMU can take snapshots, the plugin puts the stale tags on free pages. Otherwise SCRIBBLE has to.
         boolean canTakeSnapshots = guest.missingForSnapshots() == null;
-        int scribbled = canTakeSnapshots ? SCRIBBLE_DATA : SCRIBBLE_DATA_AND_TAGS;
+        int scribbleArgument = canTakeSnapshots ? SCRIBBLE_DATA : SCRIBBLE_DATA_AND_TAGS;
         for (byte[] request : List.of(
-                RequestEncoder.run(EMPTY_PROGRAM, /* profile= */ false, Protocol.NO_CALL),
+                RequestEncoder.run(EMPTY_PROGRAM, /* profile= */ false, /* pauseBeforeCall= */ Protocol.NO_CALL),
                 RequestEncoder.request(Request.SETTLE),
-                RequestEncoder.request(Request.SCRIBBLE, scribbled))) {
+                RequestEncoder.request(Request.SCRIBBLE, scribbleArgument))) {
             if (guest.acceptsRequests()) {
                 guest.exchange(request, guest.bootTrace());
             }
@@ -97,7 +101,7 @@ final class QemuBoot {
         Trace run = vm.run(EMPTY_PROGRAM, /* profile= */ false);
         Trace settled = guest.acceptsRequests() ? vm.settle() : run;
         vm.reset();
-        // completion(0) is the result of the setup, with its start and end time.
+        // completion(0) is the result of the program's only call, the setup. It includes the start and end time.
         return new Sample(String.valueOf(run.completion(0)), run.instructions(), settled.instructions(), settled.end());
     }
 }

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** QEMU's command line for a guest. */
+/** Builds QEMU's command line for a guest: an arm64 machine with MTE, which runs with pagetwin's QEMU plugin. */
 final class QemuCommand {
     private QemuCommand() {}
 
@@ -17,7 +17,7 @@ final class QemuCommand {
         addAll(command, "-machine", "virt,gic-version=3,its=off,mte=on,virtualization=on,dtb-randomness=off");
         addAll(command, "-cpu", host.qemuVersion().cpu());
 
-        // With these, and no randomness in the device tree, a run is a function of its input.
+        // The next four options, and dtb-randomness=off above, make the guest deterministic.
         addAll(command, "-accel", "tcg,thread=single");
         addAll(command, "-icount", "shift=0,sleep=off");
         addAll(command, "-seed", "1");
@@ -28,6 +28,7 @@ final class QemuCommand {
         addAll(command, "-smp", String.valueOf(guest.cpus()));
         addAll(command, "-m", String.valueOf(Protocol.NODES * guest.megabytes()));
         command.addAll(host.options());
+        // The NUMA nodes have equal amounts of memory, and all CPUs are in node 0.
         for (int node = 0; node < Protocol.NODES; node++) {
             String cpus = node == 0 ? ",cpus=0-" + (guest.cpus() - 1) : "";
             addAll(command, "-object", "memory-backend-memfd,id=m" + node + ",size=" + guest.megabytes() + "M");
@@ -43,9 +44,12 @@ final class QemuCommand {
     private static String pluginArgument(VmConfig guest) {
         List<String> options = new ArrayList<>();
         options.add("file=" + escape(guest.host().plugin()));
+        // The layout says where the kernel keeps its data structures. The plugin needs it to monitor the kernel's pages
+        // and page tables, and to record footprints, which list the kernel memory that each system call accesses.
         if (guest.isMonitored() || guest.footprints()) {
             options.add("layout=" + guest.layout().argument());
         }
+        // The fast paths are code in the plugin that speeds up QEMU's translator.
         if (guest.host().qemuVersion().hasFastPaths() && !guest.parameters().contains(VmConfig.NO_FAST_PATHS)) {
             options.add("fastpaths=on");
         }
@@ -55,7 +59,7 @@ final class QemuCommand {
         return String.join(",", options);
     }
 
-    /** A path as the value of one of QEMU's options, which commas separate. */
+    /** Escapes a path for use in one of QEMU's comma-separated options, by doubling each comma. */
     static String escape(Path path) {
         return path.toString().replace(",", ",,");
     }

@@ -10,18 +10,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A {@link Vm} that runs a real kernel in QEMU. {@link QemuBoot} creates it. It turns each method call into a request
- * to its {@link Guest}, which is the running QEMU process, and remembers the requests since the initial state.
+ * to its {@link Guest}, which is the running QEMU process. Most requests run a test {@link Program}: a setup that
+ * configures the guest, followed by a list of <em>calls</em>, which are system calls or memory accesses. Some calls may
+ * race with each other. A program can be paused between two calls, and continued later.
  *
- * <p>It has two ways of returning to an earlier state. Normally the QEMU plugin saves and restores snapshots. If this
- * QEMU cannot do that, the VM boots again and repeats the requests that led to the state, which works because the guest
- * is deterministic. {@link #whyNoSnapshots} then gives the reason.
+ * <p>The VM has two ways of returning to an earlier state. Normally pagetwin's QEMU plugin saves and restores
+ * snapshots. If this QEMU cannot do that, {@link #whyNoSnapshots} gives the reason. The VM then boots again, and
+ * repeats the requests that led to the state. That works because the guest is deterministic.
  */
 final class QemuVm implements Vm {
     /** A program that has paused after {@code calls} calls, and its trace so far. */
     private record Pause(Program program, int calls, Trace trace) {
         /**
-         * Whether a program has the same setup, and starts with the calls that have already run. The two programs must
-         * also agree in whether they have races, since the executor is told that when a program starts.
+         * Whether a program has the same setup, and starts with the calls that have already run. Also, either both
+         * programs must have racing calls or neither, because the guest is told that only when a program starts.
          */
         boolean isContinuedBy(Program next) {
             return next.setup().equals(program.setup())
@@ -36,6 +38,7 @@ final class QemuVm implements Vm {
      * a new object, so states are compared by identity.
      *
      * @param before the state before the last request; null for the initial state
+     * @param request the last request, encoded
      * @param pause the paused program, or null if there is none
      */
     private record ReachedState(
@@ -79,7 +82,8 @@ final class QemuVm implements Vm {
 
     @Override
     public void save() {
-        // No new snapshot is needed if the guest is in the initial state or in the saved state.
+        // The plugin keeps two snapshots: INITIAL for the state after the boot, and POINT for the saved state. No new
+        // snapshot is needed if the guest is in one of these two states.
         if (hasSnapshots() && state != savedState && state != INITIAL) {
             guest.send(RequestEncoder.request(Request.SAVE, Snapshot.POINT.ordinal()));
         }
@@ -118,7 +122,8 @@ final class QemuVm implements Vm {
     /** @throws IllegalArgumentException if a program is paused, and this one does not continue it */
     @Override
     public Trace run(Program program, boolean profile) {
-        return recordAndExchange(RequestEncoder.run(program, profile, Protocol.NO_CALL), traceSoFar(program));
+        byte[] request = RequestEncoder.run(program, profile, /* pauseBeforeCall= */ Protocol.NO_CALL);
+        return recordAndExchange(request, traceSoFar(program));
     }
 
     /** @throws IllegalArgumentException if a program is paused, and this one does not continue it */
@@ -131,6 +136,7 @@ final class QemuVm implements Vm {
     /**
      * Runs a program, or continues the paused program, and pauses it after its first {@code calls} calls.
      *
+     * @param profile whether to record the moments in each call at which a racing call could start
      * @throws IllegalArgumentException if those calls have already run, if the pause would fall inside a race, or if
      *     the program does not continue the paused program
      */
@@ -156,7 +162,8 @@ final class QemuVm implements Vm {
      * {@link Arg#RACE} says how many of the following calls race with it.
      */
     private static boolean canPauseAfter(Program program, int calls) {
-        // Skip each call together with its racing calls, until the wanted number of calls is reached or passed.
+        // Advance by one call and its racing calls at a time. If the first call races with the next two, "end" goes
+        // from 0 to 3, so the program cannot pause after 1 or 2 calls.
         int end = 0;
         while (end < Math.min(calls, program.calls().size())) {
             end += 1 + program.calls().get(end).get(Arg.RACE);
@@ -165,8 +172,8 @@ final class QemuVm implements Vm {
     }
 
     /**
-     * The trace to which a run of the program adds. If a program is paused, this is a copy of its trace. Otherwise it
-     * is empty.
+     * Returns the trace in which to collect the answers when the program runs. If the run continues a paused program,
+     * the trace starts as a copy of the paused program's trace. Otherwise it starts empty.
      */
     private Trace traceSoFar(Program program) {
         Pause pause = state.pause();
@@ -207,7 +214,8 @@ final class QemuVm implements Vm {
 
     @Override
     public Trace proceed() {
-        // A user's program is never saved while it runs, so this request need not be recorded in the state.
+        // This lets an ordinary executable, started by execute(), run further. No caller saves the VM while such an
+        // executable runs, so this request is never replayed and need not be recorded.
         return guest.exchange(RequestEncoder.request(Request.PROCEED), new Trace());
     }
 

@@ -12,9 +12,11 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Encodes the {@link Request}s that {@link QemuVm} and {@link Guest} send to the QEMU plugin. A request is a
- * {@code struct request}, followed by as many {@code struct call}s as its field {@code calls} says.
- * {@link ProtocolHeader} declares both structs.
+ * Encodes the {@link Request}s that {@link QemuVm} and {@link Guest} send to pagetwin's QEMU plugin.
+ *
+ * <p>A request is a {@code struct request}, followed by as many {@code struct call}s as its field {@code calls} says.
+ * Each of these describes one call of a test program: a system call or a memory access. {@link ProtocolHeader} declares
+ * both structs.
  */
 final class RequestEncoder {
     /** The number of {@code int} fields at the start of {@code struct request}. */
@@ -28,7 +30,7 @@ final class RequestEncoder {
 
     /**
      * Encodes the plugin's first input. It has two parts, each preceded by its size in bytes: the bitmap of the
-     * instructions that the patch changes, and the settings.
+     * kernel instructions that the patch under test changes, and the settings (such as sysctls) to write at boot.
      */
     static byte[] boot(BitSet changedCode, List<Setting> settings) {
         byte[] bits = changedCode.toByteArray();
@@ -54,11 +56,11 @@ final class RequestEncoder {
     }
 
     /**
-     * Encodes the request to run a program.
+     * Encodes the request to run a test program. Its setup, which configures the guest, is sent as call 0.
      *
      * @param profile whether the plugin records the timing of each call
      * @param pauseBeforeCall the number of the call before which the program pauses, or {@link Protocol#NO_CALL}
-     * @throws GuestException if the program is too long for the executor
+     * @throws GuestException if the program is too long for the executor, the guest process that runs it
      */
     static byte[] run(Program program, boolean profile, int pauseBeforeCall) {
         if (program.calls().size() >= Protocol.MAX_CALLS) {
@@ -75,11 +77,12 @@ final class RequestEncoder {
     }
 
     /**
-     * Encodes {@link Request#HOOKS}. The request is followed by the number of hooks, and then by two integers for each
-     * hook: its instruction and its kind.
+     * Encodes {@link Request#HOOKS}. A hook is an action that the plugin takes when the kernel reaches a given
+     * instruction. The request is followed by the number of hooks, and then by two integers for each hook: its
+     * instruction and its kind of action.
      */
     static byte[] hooks(Hooks hooks) {
-        byte[] request = request(Request.HOOKS, hooks.call());
+        byte[] request = request(Request.HOOKS, /* argument= */ hooks.call());
         int hookBytes = Integer.BYTES * (1 + 2 * hooks.points().size());
         ByteBuffer bytes = Protocol.buffer(new byte[request.length + hookBytes]);
         bytes.put(request).putInt(hooks.points().size());
@@ -95,18 +98,18 @@ final class RequestEncoder {
     }
 
     /**
-     * Encodes the requests that write a file, with one request for each piece that fits. An empty file takes one
-     * request too. A path that ends in "/" is a directory.
+     * Encodes the requests that write a file. A large file is split over several requests, and an empty file takes one
+     * request. A path that ends in "/" makes a directory.
      */
     static List<byte[]> write(String path, byte[] content) {
         List<byte[]> requests = new ArrayList<>();
         int sent = 0;
         do {
             int size = Math.min(content.length - sent, Protocol.MAX_CALLS * CALL_BYTES);
-            // The bytes are sent in the place where other requests have their calls, so their size is rounded up to
-            // whole calls.
+            // The bytes take the place of the calls in the request, so their size is rounded up to whole calls.
             int calls = (size + CALL_BYTES - 1) / CALL_BYTES;
-            requests.add(startRequest(Request.WRITE, calls, /* races= */ false, /* profile= */ false, size, path)
+            requests.add(startRequest(
+                            Request.WRITE, calls, /* races= */ false, /* profile= */ false, /* argument= */ size, path)
                     .put(content, sent, size)
                     .array());
             sent += size;
@@ -114,7 +117,12 @@ final class RequestEncoder {
         return requests;
     }
 
-    /** Encodes a {@code struct request}, in a buffer with room for the calls that the caller appends. */
+    /**
+     * Encodes a {@code struct request}, in a buffer with room for the calls that the caller appends.
+     *
+     * @param races whether some calls of the test program race with each other
+     * @param argument a number whose meaning depends on the type of request
+     */
     private static ByteBuffer startRequest(
             Request type, int calls, boolean races, boolean profile, int argument, String path) {
         return Protocol.buffer(new byte[Integer.BYTES * REQUEST_INTS + Protocol.PATH_SIZE + calls * CALL_BYTES])

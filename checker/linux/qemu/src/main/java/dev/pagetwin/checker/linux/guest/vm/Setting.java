@@ -5,7 +5,10 @@ import dev.pagetwin.checker.common.result.Output;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** A value that the guest writes to a sysfs, sysctl, debugfs or cgroup file at boot, before it makes swap devices. */
+/**
+ * A value that the user gives with {@code --set PATH=VALUE}. The QEMU guest writes it to a sysfs, sysctl, debugfs or
+ * cgroup file at boot, before it creates its swap devices.
+ */
 public record Setting(String path, String value) {
     /** The punctuation allowed in a setting, which is safe between quotes in C and in a shell. */
     private static final String PUNCTUATION = "_./=+,:@~^!-";
@@ -15,9 +18,9 @@ public record Setting(String path, String value) {
     private static final Pattern PATH = Pattern.compile("((/proc)?/sys|/cgroup/programs)(/(?!\\.\\.?(/|$))[^/ ]+)+");
 
     /**
-     * The files that the executor writes for a program's setup or calls, and that the user therefore may not set. The
-     * specification and the counterexamples rely on their values. Several have more than one path, so only the end of a
-     * path is matched.
+     * The files that the user may not set, because pagetwin's test programs write these files themselves. The expected
+     * results of the tests depend on those values. Several files can be reached by more than one path, so only the end
+     * of a path is matched.
      */
     private static final Pattern RESERVED_PATH = Pattern.compile(".*/("
             + String.join(
@@ -37,7 +40,7 @@ public record Setting(String path, String value) {
     /**
      * Parses the arguments of {@code --set}.
      *
-     * @throws BadInput if there are too many, or one is malformed or names a file that programs set themselves
+     * @throws BadInput if there are too many, or one is malformed or names a file that test programs set themselves
      */
     public static List<Setting> parse(List<String> arguments) {
         if (arguments.size() > Protocol.MAX_SETTINGS) {
@@ -55,6 +58,7 @@ public record Setting(String path, String value) {
         Setting setting = new Setting(parts[0], parts[1]);
         if (setting.path.length() >= Protocol.SETTING_PATH_SIZE
                 || setting.line().length() >= Protocol.SETTING_LINE_SIZE) {
+            // Both C strings need a byte for the final NUL, and the value needs another for its newline.
             throw refused(
                     text,
                     "too long, expected a path of at most " + (Protocol.SETTING_PATH_SIZE - 1)
@@ -73,7 +77,7 @@ public record Setting(String path, String value) {
         return new BadInput(Output.oneLine("--set " + text + ": " + reason));
     }
 
-    /** The text to write: the value as {@code echo} prints it. */
+    /** The text to write to the file: the value and a newline. */
     public String line() {
         return value + "\n";
     }

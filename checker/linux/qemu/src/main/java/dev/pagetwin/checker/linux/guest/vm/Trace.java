@@ -12,13 +12,13 @@ import java.util.StringJoiner;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Everything that a guest has reported in reply to one request, such as running a program: the result of each call, the
- * page tables, the kernel code that ran, and the console output. A {@link Vm} returns a trace, and the oracles and the
- * search read it.
+ * Everything that a QEMU guest has reported in reply to one request. A {@link Vm} returns a trace, and pagetwin reads
+ * it to judge the kernel and to choose further tests.
  *
- * <p>The reports come from the executor, which is the guest process that makes the calls, and from pagetwin's QEMU
- * plugin, which watches the kernel from outside. Most are looked up by the number of a call. Calls count from 1, and
- * call 0 is the program's setup.
+ * <p>Most requests run a test program, which is a list of <em>calls</em>: system calls or memory accesses. Calls count
+ * from 1, and call 0 is the setup, which configures the guest. The trace then has the result of each call, the page
+ * tables, the kernel code that ran, and the console output. These reports come from the <em>executor</em>, the guest
+ * process that makes the calls, and from pagetwin's QEMU plugin, which watches the kernel from outside.
  *
  * <p>A program can pause between calls (see {@link Vm#runTo}). The trace of its continuation starts with a copy of the
  * results so far. Methods that say "since the last pause" cover only the new part.
@@ -40,8 +40,8 @@ public final class Trace {
     }
 
     /**
-     * A preemption point: a moment during a call at which a lock was dropped or code of the patch ran. A racing call
-     * is started at such a moment.
+     * A preemption point: a moment during a call at which a lock was dropped, or code of the patch under test ran. To
+     * test a race, pagetwin starts a second call, the <em>racing call</em>, at such a moment.
      *
      * @param delay the number of instructions from the start of the call to this point
      * @param instruction the number of the patched instruction that ran here, or 0 if a lock was dropped
@@ -61,10 +61,10 @@ public final class Trace {
      * @param start the guest's time in nanoseconds when the call began
      * @param end the guest's time in nanoseconds when the call returned
      * @param injected whether the kernel's fault injection ({@code fail-nth}) made something fail in this call
-     * @param detours the ways in which the executor did not simply make one system call, for example because a
-     *     preparation failed; usually empty
-     * @param hiddenError the first negative errno that the kernel returned, but that {@code seen} does not show because
-     *     of a detour; 0 if there is none
+     * @param detours the ways in which the executor deviated from making one plain system call, for example by retrying
+     *     or splitting it; usually empty
+     * @param hiddenError the first negative errno that the kernel returned and a detour has kept out of {@code seen}; 0
+     *     if there is none
      */
     public record Completion(
             Observation seen, long start, long end, boolean injected, Set<Detour> detours, int hiddenError) {
@@ -72,8 +72,8 @@ public final class Trace {
         public @Nullable String describeDetours(CallType type) {
             StringJoiner text = new StringJoiner("; ");
             detours.forEach(detour -> text.add(detour.text()));
-            // Some types of call always consist of several system calls. With NOT_MADE no system call ran, and the
-            // error is pagetwin's own.
+            // Some types of call always consist of several system calls, so say which of them an error belongs to. The
+            // exception is NOT_MADE: the executor has skipped the call, and has made up the error itself.
             if (type.isSeveralSystemCalls() && seen.result() < 0 && !detours.contains(Detour.NOT_MADE)) {
                 text.add("the result is the first error of several system calls");
             }
@@ -120,7 +120,7 @@ public final class Trace {
         this.beforePause = beforePause;
         contents.continueFrom(beforePause.contents);
         instructionsBeforePause = contents.instructions;
-        // The completions include the setup as call 0, so their number is the number of the next call.
+        // Calls 0 to n - 1 have completed, so the next call is n.
         firstCall = contents.completions.size();
         console = beforePause.console;
     }
@@ -152,16 +152,16 @@ public final class Trace {
     }
 
     /**
-     * The calling process's last-level page table entries after this call and any calls that race with it, one for each
-     * base page under test. Null if they were not reported.
+     * The raw page table entries of the calling process, after this call and any calls that race with it. There is one
+     * entry for each base page of the memory that the program works on. Null if they were not reported.
      */
     public long @Nullable [] pageTables(int call) {
         return contents.pageTables.get(call);
     }
 
     /**
-     * The words of one {@code struct page_state} for each page that an {@code observe} call has inspected, or null if
-     * the call reported no page.
+     * The result of an {@code observe} call, which asks the kernel about a few pages. For each page, the array has the
+     * fields of {@code struct page_state}: pagemap, flags, count, resident, node and order. Null if there is no page.
      */
     public long @Nullable [] pageStates(int call) {
         return contents.pageStates.get(call);
@@ -172,28 +172,29 @@ public final class Trace {
         return String.valueOf(contents.texts.getOrDefault(call, new StringBuilder()));
     }
 
-    /** Returns the cost of a call, or null if it has not returned or a racing call began after it. */
+    /** Returns the cost of a call. Null if the call has not returned, or if a racing call began before it returned. */
     public @Nullable Cost cost(int call) {
         return contents.costs.get(call);
     }
 
-    /** Returns the preemption points of a call. Empty unless the program was run with profiling. */
+    /** Returns the preemption points of a call. Empty unless {@link Vm#run} was asked to profile the program. */
     public List<Point> points(int call) {
         return contents.preemptionPoints.getOrDefault(call, List.of());
     }
 
     /**
-     * Returns the instructions from the start of a call to its first interrupt, or {@link #NO_INTERRUPT}. Like
-     * preemption points, interrupts are recorded only with profiling, and only until the call reports what it has read
-     * from a page or a racing call begins.
+     * Returns the number of instructions from the start of a call to its first interrupt, or {@link #NO_INTERRUPT}.
+     * Interrupts are recorded only if the program is profiled. The recording ends when a racing call begins, or when
+     * the call reports what it has read from a page.
      */
     public int firstInterruptDelay(int call) {
         return contents.firstInterrupts.getOrDefault(call, NO_INTERRUPT);
     }
 
     /**
-     * Returns the call's footprint, which lists its accesses to kernel memory. The footprint is empty unless the call
-     * was profiled since the last pause, on one of the slower VMs that {@link Vm.Image#recordingFootprints} provides.
+     * Returns the call's footprint, which lists its accesses to kernel memory. Only the slower VMs from
+     * {@link Vm.Image#recordingFootprints} record footprints, and only in a profiled program. The footprint is empty
+     * otherwise, and also for a call before the last pause.
      */
     public Footprint footprint(int call) {
         return contents.footprints.getOrDefault(call, Footprint.NONE);
@@ -206,12 +207,15 @@ public final class Trace {
         return contents.mmu;
     }
 
-    /** The kernel's state after each call since the last pause. A race has one state, under its first call. */
+    /**
+     * The kernel's state after each call since the last pause, by call number. Calls that race with each other share
+     * one state, which is stored under the number of the first of them.
+     */
     public SortedMap<Integer, GuestState> states() {
         return contents.states;
     }
 
-    /** How many {@link #states()} the plugin did not read, because the kernel was still at work on user memory. */
+    /** How many {@link #states()} the plugin had to skip, because the kernel was still changing user memory. */
     public int skippedStateCount() {
         return contents.skippedStates;
     }
@@ -246,7 +250,9 @@ public final class Trace {
         return branches(Integer.MIN_VALUE, Integer.MAX_VALUE);
     }
 
-    /** Returns the outcomes of the patch's branches that first occurred in the calls {@code first} to {@code last}. */
+    /**
+     * Like {@link #branches()}, but only the outcomes that first occurred in the calls {@code first} to {@code last}.
+     */
     public List<Branch> branches(int first, int last) {
         return contents.coverage.branchesOfCalls(first, last);
     }
@@ -257,7 +263,7 @@ public final class Trace {
         return contents.end;
     }
 
-    /** The trace up to the last pause, or null. */
+    /** The trace up to the last pause, or null if the program has not paused before. */
     public @Nullable Trace earlier() {
         return beforePause;
     }
@@ -292,8 +298,8 @@ public final class Trace {
     }
 
     /**
-     * The operations that the executor needed for its own work, and that have failed. They are in order, without
-     * repetitions. The program's calls are not among them.
+     * The failures of the executor's own work, in order and without repetitions. A call of the test program that
+     * returns an error is not such a failure.
      */
     public List<ExecutorError> errors() {
         return List.copyOf(contents.errors);
@@ -318,8 +324,8 @@ public final class Trace {
     }
 
     /**
-     * The messages of the kernel log, of every level. Empty unless the request had {@link Hooks}, by which the plugin
-     * copies each message from printk.
+     * The messages of the kernel log, of every level. Empty unless the program ran with {@link Hooks} that make the
+     * plugin copy each message from printk.
      */
     public List<Hooks.Logged> log() {
         return List.copyOf(contents.logBySequenceNumber.values());
