@@ -6,22 +6,26 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Simulates another CPU that holds a lock, so that the failure path of a design's trylock gets tested. A
- * {@link LockRace} says which trylock of a step is to fail: the first, the second and so on. That lock then stays busy
- * until the design has waited for it, or has tried it many times.
+ * Simulates another CPU that holds a lock, so that a trylock fails in the <em>design</em>, the code under test. A
+ * {@link LockRace} says which trylock within one step of the test is to fail: the first, the second and so on. That
+ * lock then stays busy until the design has waited for it, or has tried it many times.
  */
 public final class BusyLock {
-    /** The highest number of a trylock that searches make fail. Few steps have more. */
+    /** Tests choose the failing trylock by its number, from 1 up to this limit. Few steps have more trylocks. */
     public static final int MOST_TRYLOCKS = 4;
 
-    /** The other CPU is done after so many tries, so that a design may spin on a trylock. */
+    /** The other CPU releases its lock after this many failed tries, so that a design may spin on a trylock. */
     private static final int TRIES_UNTIL_RELEASE = 100;
 
-    /** The race of the step that this thread is running, or null. */
+    /** The other CPU of the step that this thread is running; null if the step has no race. */
     private static final ThreadLocal<@Nullable BusyLock> IN_STEP = new ThreadLocal<>();
 
     private final StepListener listener;
+
+    /** Counts down with each trylock of the step. The trylock that brings it to 0 finds its lock busy. */
     private int triesUntilRace;
+
+    /** Counts down with each trylock of the busy lock. These trylocks fail as long as it is positive. */
     private int triesUntilRelease = TRIES_UNTIL_RELEASE;
 
     /** The lock that the other CPU holds, or null. */
@@ -42,17 +46,23 @@ public final class BusyLock {
         }
     }
 
-    /** Counts a trylock of a lock that another task could hold. Returns whether the trylock fails. */
+    /** Called for each trylock of a lock that another CPU could hold. Returns whether the trylock fails. */
     static boolean failsTrylock(Object lock, Supplier<String> name) {
         BusyLock other = IN_STEP.get();
         if (other == null) {
             return false;
         }
-        if (--other.triesUntilRace == 0) {
+        other.triesUntilRace--;
+        if (other.triesUntilRace == 0) {
             other.held = lock;
             other.listener.lockIsBusy(name);
         }
-        return lock.equals(other.held) && other.triesUntilRelease-- > 0;
+        if (!lock.equals(other.held)) {
+            return false;
+        }
+        boolean isStillHeld = other.triesUntilRelease > 0;
+        other.triesUntilRelease--;
+        return isStillHeld;
     }
 
     /** The step has got this lock, so the other CPU has released it. */

@@ -5,9 +5,9 @@ import java.lang.reflect.InvocationTargetException;
 import java.util.Objects;
 
 /**
- * Finds the real failure behind an exception that has come out of the code under test, which is a user's
- * <em>design</em> or pagetwin's reference implementation. The exception may be a wrapper, may follow from an aborted
- * endless loop, or may only show a limit of pagetwin.
+ * Finds the real failure behind an exception that has come out of the code under test. That code is either a user's
+ * <em>design</em> or pagetwin's reference implementation. The caught exception can mislead in three ways: it may only
+ * wrap the real one, it may be a consequence of aborting an endless loop, or it may be pagetwin's fault.
  */
 public final class CaughtExceptions {
     private CaughtExceptions() {}
@@ -17,16 +17,18 @@ public final class CaughtExceptions {
      * calls this first.
      *
      * @throws Unsupported if the design has met a limit of pagetwin
-     * @throws OutOfMemoryError if the heap is full, which need not be the design's doing
+     * @throws OutOfMemoryError if the heap is full, since pagetwin itself may have filled it
      */
     public static Throwable findRealFailure(Throwable e) {
-        // The HangDetector aborts an endless loop by throwing into it. If it has done so, the hang is the real failure,
-        // whatever has arrived here. Otherwise endAbort() returns null.
-        Throwable failure = Objects.requireNonNullElse(HangDetector.endAbort(), e);
+        // The HangDetector aborts an endless loop by making it throw. If it has done so, its reason is the real
+        // failure, even if the design has turned that into another exception. The reason is null if nothing was
+        // aborted.
+        Throwable abortReason = HangDetector.endAbort();
+        Throwable failure = Objects.requireNonNullElse(abortReason, e);
         if (failure instanceof InvocationTargetException) {
             failure = Objects.requireNonNullElse(failure.getCause(), failure);
         }
-        // Unsupported means a limit of pagetwin, and not a failure of the design. Only that exception is rethrown here.
+        // Throws only if the failure is an Unsupported, which means a limit of pagetwin and not a bug of the design.
         Unsupported.rethrow(failure);
         if (failure instanceof OutOfMemoryError error && !isHugeAllocation(error)) {
             throw error;
@@ -37,11 +39,12 @@ public final class CaughtExceptions {
     }
 
     /**
-     * Whether the error comes from one huge allocation of the design or the implementation, and not from a heap that
-     * the search has filled. That is assumed if most of the heap is free afterwards. The JVM gives a stack trace only
-     * to the first few of these errors. A later error is blamed on the same code if a line is known for its text.
+     * Whether the code under test has asked for one huge allocation, as opposed to pagetwin having filled the heap.
+     * That is assumed if the error comes from the code under test, and most of the heap is free afterwards.
      */
     private static boolean isHugeAllocation(OutOfMemoryError error) {
+        // The JVM gives a stack trace only to the first few OutOfMemoryErrors. An error without a trace is blamed on
+        // the code under test if that code has earlier thrown an error with the same text.
         boolean hasNoStackTrace = error.getStackTrace().length == 0;
         boolean isFromTestedCode = hasNoStackTrace
                 ? ThrowSites.findByText(ExceptionText.stableText(error)) != null

@@ -5,24 +5,28 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Aborts a hook (a method of a user's design) that would never return.
+ * Aborts an endless loop in a <em>design</em>, the user's class under test. A <em>hook</em> is a method of the design
+ * that pagetwin's model of the kernel calls.
  *
- * <p>The design's bytecode is instrumented to call {@link #count} before each return and backward jump, and
- * {@link #allocate} before it creates an array. Each step has a budget of such counts, which grows with the size of the
- * machine. No clock is involved, so the verdict does not depend on the speed or the load of the computer.
+ * <p>Each step of a test has a budget of work, which grows with the size of the modelled machine. The budget's unit is
+ * the <em>count</em>. The design's bytecode is instrumented to call {@link #count} before each return and backward
+ * jump, which costs one count. It also calls {@link #allocate} before it creates an array. No clock is involved, so the
+ * verdict does not depend on the speed or the load of the computer.
  *
  * <p>When the budget is used up, the detector throws. The design cannot swallow that exception: each further loop and
- * return throws it again, until the checker has {@linkplain CaughtExceptions#findRealFailure caught} it. Each thread
- * has its own detector.
+ * return throws it again, until pagetwin has {@linkplain CaughtExceptions#findRealFailure caught} it. Each thread has
+ * its own detector.
  */
 public final class HangDetector {
     private static final long MIN_BUDGET = 1_000_000;
     private static final long MAX_BUDGET = 200_000_000;
 
-    /** A step and its checks may visit each granule of each page. This is the budget for each visit. */
+    /**
+     * A step may visit each granule (the 16 bytes that share a tag) of each page. This is the budget for each visit.
+     */
     private static final int PER_GRANULE = 32;
 
-    /** A step may also search all pages for each page. This is the budget for each such pair. */
+    /** A step may also run two nested loops over all pages. This is the budget for each pair of pages. */
     private static final int PER_PAIR_OF_PAGES = 4;
 
     /** A new array costs one count for this many elements. */
@@ -41,6 +45,7 @@ public final class HangDetector {
     /** What is left of the step's budget. Negative if it is used up, or if an abort is in progress. */
     private long remainingBudget = MIN_BUDGET;
 
+    /** The whole budget of the current step. */
     private long budget = MIN_BUDGET;
 
     /** The reason for the abort in progress, or null. */
@@ -69,12 +74,12 @@ public final class HangDetector {
         return detector;
     }
 
-    /** Resets the budget for code that runs without a kernel, such as a constructor. */
+    /** Resets the budget for code that runs outside any step, such as the design's constructor. */
     public static void resetBudget() {
         ofThread().reset(MIN_BUDGET);
     }
 
-    /** Resets the budget for a new step in a kernel of this size. */
+    /** Resets the budget for a new step on a machine of this size. */
     public static void resetBudget(Geometry geometry) {
         long pages = (long) geometry.slots() + geometry.frames();
         long perPage = (long) PER_GRANULE * geometry.granules() + PER_PAIR_OF_PAGES * pages;
@@ -93,7 +98,8 @@ public final class HangDetector {
      * @throws RuntimeException or an error, if the budget is used up or the hook was aborted
      */
     public static void count() {
-        if (ofThread().chargeAndCheckExceeded(1)) {
+        boolean isBudgetUsedUp = ofThread().chargeAndCheckExceeded(1);
+        if (isBudgetUsedUp) {
             throw abortAsHang();
         }
     }
@@ -113,7 +119,11 @@ public final class HangDetector {
      * @throws RuntimeException or an error, if the budget is used up or the hook was aborted
      */
     public static void allocate(int elements) {
-        if (elements >= ELEMENTS_PER_COUNT && ofThread().chargeAndCheckExceeded(elements / ELEMENTS_PER_COUNT)) {
+        if (elements < ELEMENTS_PER_COUNT) {
+            return;
+        }
+        boolean isBudgetUsedUp = ofThread().chargeAndCheckExceeded(elements / ELEMENTS_PER_COUNT);
+        if (isBudgetUsedUp) {
             throw abortAsFailure("allocates too much memory in");
         }
     }
@@ -152,7 +162,7 @@ public final class HangDetector {
         throw CaughtExceptions.rethrow(first);
     }
 
-    /** Ends the abort in progress and returns its reason; null if there is none. */
+    /** Ends the abort in progress, refills the budget, and returns the abort's reason; null if there was no abort. */
     static @Nullable Throwable endAbort() {
         HangDetector detector = ofThread();
         Throwable reason = detector.pendingAbort;
@@ -161,12 +171,13 @@ public final class HangDetector {
     }
 
     /**
-     * The name of the design's outermost method that is executing, or else the name of the reference implementation's
-     * outermost method.
+     * The name of the design's outermost method on the stack. If the design is not on the stack, names the outermost
+     * method of the reference implementation, pagetwin's own model of the kernel.
      */
     private static String runningHookName() {
         String hook = null;
         String referenceMethod = "a hook";
+        // The trace lists the innermost frame first, so the last match is the outermost.
         for (StackTraceElement frame : new Throwable().getStackTrace()) {
             boolean isInDesign = CodeOrigin.isInDesign(frame);
             if (isInDesign) {

@@ -8,17 +8,18 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Holds the lock orders that {@link LockRules} has seen, and finds the cycles among them. Tasks that run the orders of
- * a cycle at once could deadlock.
+ * Finds possible deadlocks among the lock orders that {@link LockRules} has seen, as Linux's lockdep does. An
+ * {@link Order} records that a task took the lock {@code next} while it held the locks {@code held}.
  *
- * <p>An example is "B under A" (B was taken while A was held) together with "A under B". A cycle is harmless if two of
- * its orders were taken under a common lock, because that lock keeps the two from running at once.
+ * <p>A deadlock needs a cycle of orders. An example is "B under A" (B was taken while A was held) together with "A
+ * under B". A cycle is harmless if two of its orders hold a common lock, because two tasks then cannot be in those two
+ * orders at once.
  */
 final class LockOrderGraph {
     /** The distinct orders that were recorded so far. */
     private final List<Order> orders = new ArrayList<>();
 
-    /** Whether an order with these locks is recorded, whichever source lines have taken them. */
+    /** Whether an order with the same locks is recorded. The source lines that took the locks are not compared. */
     boolean contains(List<LockAcquisition> held, LockAcquisition next) {
         return orders.stream().anyMatch(known -> hasSameLocks(known, held, next));
     }
@@ -58,9 +59,10 @@ final class LockOrderGraph {
         }
         for (Order holder : orders) {
             // The next task must hold the wanted lock, and must be able to run at the same time as all tasks so far.
-            if (holder.findHeld(wanted) != null
+            boolean canBeNextTask = holder.findHeld(wanted) != null
                     && !chain.contains(holder)
-                    && chain.stream().noneMatch(earlier -> excludeEachOther(holder, earlier))) {
+                    && chain.stream().noneMatch(earlier -> excludeEachOther(holder, earlier));
+            if (canBeNextTask) {
                 chain.add(holder);
                 if (extendToCycle(chain)) {
                     return true;
@@ -71,7 +73,7 @@ final class LockOrderGraph {
         return false;
     }
 
-    /** Whether two orders hold the same lock, and not both as readers. Two tasks then cannot run them at once. */
+    /** Whether two orders hold the same lock, at least one of them exclusively. Two tasks cannot do that at once. */
     private static boolean excludeEachOther(Order first, Order second) {
         for (LockAcquisition inFirst : first.held()) {
             LockAcquisition inSecond = second.findHeld(inFirst.lock());

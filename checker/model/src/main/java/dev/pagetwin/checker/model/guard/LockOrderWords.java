@@ -13,26 +13,28 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Encodes the lock orders that {@link LockRules} has seen as 64-bit words, so that an exhaustive search can save and
- * restore them with the design's state. The layout is:
+ * Encodes the lock orders that {@link LockRules} has seen as 64-bit words. An {@link Order} says that one lock was
+ * taken while certain others were held. An exhaustive search saves and restores the state of the <em>design</em> (the
+ * code under test) as an array of words, and the orders are appended to that array:
  *
  * <pre>
  * the design's own words
- * for each order: the number of its locks, then for each lock 2 * id + (1 if it is shared)
+ * for each order: the number of its locks, then for each lock 2 * id + (1 if it is held as a reader)
  * the number of the design's own words
  * </pre>
  *
- * <p>The last lock of an order is the one that was waited for. The source lines that took the locks are not saved,
- * since a failure is reported from a replay.
+ * <p>An order lists the held locks first, and the newly taken lock last. For example, "lock 7 was taken while lock 5
+ * was held as a reader" becomes 2, 11, 14. The source lines that took the locks are not saved. A report gets them by
+ * running the failing steps again.
  */
 public final class LockOrderWords {
     private LockOrderWords() {}
 
     /**
-     * Appends the orders to a design's own words. The result does not depend on the sequence in which they were seen.
+     * Appends the orders to a design's own words. They are sorted, so it does not matter which was seen first.
      *
-     * @param ids gives a lock's id, from 0 to 2^62, which must be the same after a load; or null, which drops the
-     *     lock's orders
+     * @param ids gives a lock's id, from 0 to 2^62. {@link #load} must be able to find the lock by that id. If a lock's
+     *     id is null, all orders with that lock are left out
      */
     public static long[] append(long[] design, LockRules rules, Function<Object, @Nullable Long> ids) {
         Set<long[]> sorted = new TreeSet<>(Arrays::compare);

@@ -29,7 +29,7 @@ public final class LockRules {
     private final LockOrderGraph orderGraph = new LockOrderGraph();
     private final OuterLocks outerLocks = new OuterLocks();
 
-    /** Names a lock and the line that took it, for the message of a violation. */
+    /** Names a lock and the line that took it, for messages. */
     private final Function<LockAcquisition, String> describe;
 
     private boolean hasBeenBusy;
@@ -56,7 +56,7 @@ public final class LockRules {
     public static final class Violation extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        /** The rule that is broken. {@link DesignPromise} lists the rules that a design must follow. */
+        /** The rule that is broken, out of all rules that a design must follow. */
         private final DesignPromise promise;
 
         /**
@@ -76,7 +76,7 @@ public final class LockRules {
             return cycle.isEmpty() ? String.valueOf(getMessage()) : "takes " + cycle.get(0);
         }
 
-        /** The phrases for the orders that earlier hooks have contributed to the cycle. */
+        /** For a wrong order, the phrases such as "A under B" of the earlier orders that conflict with the new one. */
         public List<String> earlierOrders() {
             return cycle.stream().skip(1).toList();
         }
@@ -110,7 +110,7 @@ public final class LockRules {
      * @throws Violation if earlier hooks have taken the locks in the opposite order
      */
     public void acquire(LockAcquisition next, boolean waits) {
-        // Taking a lock again that is held already makes no order.
+        // Taking a lock that this task holds already records no order.
         boolean waitsUnderOtherLocks = waits && !held.isEmpty() && !holds(next.lock());
         if (waitsUnderOtherLocks && !orderGraph.contains(held, next)) {
             Order newOrder = new Order(List.copyOf(held), next);
@@ -126,27 +126,32 @@ public final class LockRules {
     }
 
     /**
-     * Decides whether a trylock fails. A test can ask {@link BusyLock} to pretend that another CPU holds a lock. That
-     * is not done in these cases, where no other CPU could hold the lock:
+     * Decides whether a trylock fails, and remembers a failure for {@link #hasBeenBusy}. A trylock fails only if the
+     * test has asked {@link BusyLock} to pretend that another CPU holds the lock. Even then it succeeds in these cases,
+     * where no other CPU could hold the lock:
      *
      * <ul>
-     *   <li>No hook has taken the lock yet, so it may be new.
+     *   <li>No hook has taken the lock yet, so it may have just been created.
      *   <li>This task holds it already.
-     *   <li>This task holds one of its {@link OuterLocks} exclusively.
+     *   <li>This task exclusively holds an <em>outer lock</em>: one that has always been held while the wanted lock
+     *       was.
      * </ul>
      */
     public boolean isBusy(LockAcquisition wanted) {
         if (!outerLocks.wasEverTaken(wanted.lock())) {
             return false;
         }
-        boolean othersAreExcluded = holds(wanted.lock())
-                || holdsAny(taken -> !taken.shared() && outerLocks.isOuterLockOf(taken.lock(), wanted.lock()));
+        boolean othersAreExcluded = holds(wanted.lock()) || holdsOuterLockExclusively(wanted.lock());
         boolean isBusy = !othersAreExcluded && BusyLock.failsTrylock(wanted.lock(), () -> describe.apply(wanted));
         hasBeenBusy |= isBusy;
         return isBusy;
     }
 
-    /** Whether a trylock has failed since boot. The design may have put work off since then. */
+    private boolean holdsOuterLockExclusively(Object inner) {
+        return holdsAny(taken -> !taken.shared() && outerLocks.isOuterLockOf(taken.lock(), inner));
+    }
+
+    /** Whether a trylock has ever failed. If so, the design may have deferred work, such as freeing memory. */
     public boolean hasBeenBusy() {
         return hasBeenBusy;
     }
@@ -154,8 +159,8 @@ public final class LockRules {
     /** Describes a cycle, as in "takes B under A, but earlier took A under B". */
     private Violation wrongOrder(List<Order> cycle) {
         List<String> parts = new ArrayList<>();
-        // Each order holds the lock that the previous order waits for, and its phrase names that lock after "under".
-        // The order before the first is the last.
+        // Each order gets a phrase "B under A". B is the lock that this order waits for, and A is the lock that the
+        // previous order of the cycle waits for. The cycle wraps around, so the last order precedes the first.
         Order waiter = cycle.get(cycle.size() - 1);
         for (Order order : cycle) {
             LockAcquisition outer = order.findHeld(waiter.next().lock());
@@ -179,7 +184,7 @@ public final class LockRules {
         return false;
     }
 
-    /** Notes that these locks are no longer held. */
+    /** Notes that the held locks which match the predicate are released. */
     public void releaseIf(Predicate<LockAcquisition> isReleased) {
         if (held.removeIf(isReleased)) {
             outerLocks.noteRelease(held);

@@ -19,19 +19,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * trace. So this class also remembers the last known line for the text of each exception.
  */
 public final class ThrowSites {
-    /** A line that is on the stack this often is part of a recursion. */
+    /** A line that is on the stack at least this often is taken to be part of a recursion. */
     private static final int MIN_FRAMES_OF_RECURSION = 8;
 
     /** How many stack frames are shown for an exception of the reference implementation. */
     private static final int IMPLEMENTATION_FRAMES = 4;
 
-    /** Where each exception was last thrown, by its {@link ExceptionText#stableText}. */
+    /** Where each exception was last thrown. The key is its {@link ExceptionText#stableText}, which no JIT alters. */
     private static final Map<String, ThrowSite> LAST_SITES = new ConcurrentHashMap<>();
 
     /**
      * Where an exception was thrown.
      *
-     * @param location the file and line, and the method unless the exception ends an endless loop
+     * @param location the file and line. The method is named too, except for an endless loop
      * @param inDesign whether the line is in a user's design
      * @param isEndlessLoop whether the code did not throw by itself, but was aborted because it ran for too long
      */
@@ -54,7 +54,8 @@ public final class ThrowSites {
         ThrowSite inDesign = siteInDesign(e);
         ThrowSite site = inDesign != null ? inDesign : siteInImplementation(e);
         if (site != null) {
-            // A report looks the site up by the failure's text. In a progress check, that text begins with ABORTED_BY.
+            // A report looks the site up by the failure's text. That text has the prefix ABORTED_BY if the exception
+            // was thrown while pagetwin checked that all calls can finish. So store the site under both texts.
             LAST_SITES.put(ExceptionText.stableText(e), site);
             LAST_SITES.put(ExceptionText.ABORTED_BY + ExceptionText.stableText(e), site);
         }
@@ -65,8 +66,8 @@ public final class ThrowSites {
      * stack frames, because the innermost frame is often only a helper that was given a wrong argument.
      */
     private static @Nullable ThrowSite siteInImplementation(Throwable e) {
-        // Skip the frames of the JDK and of other code. Of pagetwin's own frames, take the innermost as long as they
-        // belong to the implementation. The list is empty if the checker itself has thrown.
+        // Look only at pagetwin's frames, from the innermost outwards, and stop at the first that is not in the
+        // implementation. The list is empty if another part of pagetwin has thrown.
         List<StackTraceElement> frames = Stream.of(e.getStackTrace())
                 .filter(frame -> frame.getClassName().startsWith("dev.pagetwin."))
                 .takeWhile(CodeOrigin::isInImplementation)
@@ -84,14 +85,14 @@ public final class ThrowSites {
                 location, ExceptionText.typeAndMessage(e), /* inDesign= */ false, /* isEndlessLoop= */ false);
     }
 
-    /** Whether the reference implementation has thrown this, and not on behalf of a user's design. */
+    /** Whether the reference implementation has thrown this, with no frame of a user's design on the stack. */
     public static boolean isThrownByImplementation(Throwable e) {
         // An exception in a static initializer arrives wrapped in a LinkageError.
         Throwable origin = e instanceof LinkageError ? Objects.requireNonNullElse(e.getCause(), e) : e;
         return designFrame(origin) == null && siteInImplementation(origin) != null;
     }
 
-    /** Whether the stack of an exception has a frame in a user's design, or ends in the reference implementation. */
+    /** Whether a user's design is on the exception's stack, or the reference implementation has thrown it. */
     static boolean isThrownByTestedCode(Throwable e) {
         return designFrame(e) != null || isThrownByImplementation(e);
     }
@@ -112,7 +113,7 @@ public final class ThrowSites {
     /** The innermost line of a user's design on the exception's stack, or null if there is none. */
     private static @Nullable ThrowSite siteInDesign(Throwable e) {
         Throwable cause = e.getCause();
-        // These two types may only wrap the exception that the design has thrown, and the cause then has the real line.
+        // A LinkageError or a BadInput may wrap an exception of the design. The cause then has the real line.
         boolean isWrapper = e instanceof LinkageError || e instanceof BadInput;
         if (isWrapper && cause != null && designFrame(cause) != null) {
             return siteInDesign(cause);
@@ -128,7 +129,8 @@ public final class ThrowSites {
                     /* inDesign= */ true,
                     /* isEndlessLoop= */ true);
         }
-        // The message of a lock violation, or of an exception of the JVM, is clear without the name of its class.
+        // The message of a lock violation, or of an implicit exception such as a NullPointerException, is clear without
+        // the name of its class.
         boolean messageSaysAll =
                 e instanceof LockRules.Violation || (ExceptionText.isThrownByJvm(e) && e.getMessage() != null);
         return new ThrowSite(

@@ -16,21 +16,22 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Ends a check in which the reference implementation does not return from a step. The {@link HangDetector} counts the
- * work of a user's design, but the reference is not instrumented, for speed. So it is watched from outside:
+ * Detects an endless loop in pagetwin's own implementation of the kernel's code, and ends the check (the test) that has
+ * run into it. A user's code, called a <em>design</em>, is instrumented so that the {@link HangDetector} can stop it.
+ * The implementation is not instrumented, for speed. So it is watched from outside:
  *
  * <ol>
  *   <li>{@link #watch} runs the check on a thread of its own.
- *   <li>Each thread of the check calls {@link #beginStep} when it begins a boot or a step.
- *   <li>Twice a second, the watching thread samples the stacks of those threads. If one has stayed in the same step and
- *       in the same method of the implementation for {@link #MAX_SECONDS}, the check is given up.
+ *   <li>Each thread of the check calls {@link #beginStep} before each step. Booting the model counts as a step too.
+ *   <li>Twice a second, the caller of {@link #watch} samples the stacks of those threads. If a thread has stayed in the
+ *       same step and in the same method of the implementation for {@link #MAX_SECONDS}, the check is given up.
  * </ol>
  *
  * <p>The limit is CPU time, so neither load nor a debugger matters. Java cannot stop the thread that is stuck: it runs
  * until the process ends.
  */
 public final class Watchdog {
-    /** The CPU time that one boot or step may spend in the implementation. */
+    /** The CPU time that one step may spend in one method of the implementation. */
     public static final int MAX_SECONDS = 10;
 
     /** The start of the message for an endless loop. */
@@ -41,34 +42,35 @@ public final class Watchdog {
     /** The watchdog of the current thread. Threads that the check starts inherit it. */
     private static final InheritableThreadLocal<@Nullable Watchdog> OF_THREAD = new InheritableThreadLocal<>();
 
-    /** The boot or step that each thread has begun last. */
+    /** The step that each thread has begun last. */
     private final Map<Thread, WatchedStep> currentSteps = new ConcurrentHashMap<>();
 
-    /** What the samples so far have shown of each thread. Only the watching thread uses this. */
+    /** What the samples so far have shown of each thread. Only the thread that has called {@link #watch} uses this. */
     private final Map<Thread, StackSample> samples = new HashMap<>();
 
-    /** One boot or one step. */
+    /** One step, which knows how to report that it hangs. */
     public interface WatchedStep {
         /**
-         * Ends the check, while the thread is stuck in a method.
+         * Ends the check by throwing, because the step is stuck in the method of the frame {@code loop}.
          *
-         * @throws RuntimeException an {@code UnshrunkFailure}, if the steps and their design are known
+         * @throws RuntimeException an {@code UnshrunkFailure} (a failure whose steps are not minimised), if the steps
+         *     and their design are known
          */
         void giveUp(StackTraceElement loop);
     }
 
     /**
-     * A thread's time in one call of the implementation.
+     * Where a thread has stayed during its latest samples.
      *
-     * @param frames the methods that have been on its stack all the time, outermost first
-     * @param sinceNanos the thread's CPU time when it was first seen there
+     * @param frames the methods that were on its stack in all those samples, outermost first
+     * @param sinceNanos the thread's CPU time at the first of those samples
      */
-    private record StackSample(WatchedStep work, List<StackTraceElement> frames, long sinceNanos) {}
+    private record StackSample(WatchedStep step, List<StackTraceElement> frames, long sinceNanos) {}
 
     private Watchdog() {}
 
     /**
-     * Does some work, and returns its result or throws what it throws.
+     * Runs a check under a new watchdog, and returns its result or throws what it throws.
      *
      * @throws RuntimeException an {@code UnshrunkFailure}, if a step does not return
      * @throws IllegalStateException if the caller is interrupted
@@ -103,13 +105,13 @@ public final class Watchdog {
     }
 
     /**
-     * Notes the boot or step that the current thread begins now. Steps are told apart by the identity of {@code work},
-     * so each call needs a new object.
+     * Notes the step that the current thread begins now. Steps are told apart by identity, so each call needs a new
+     * object.
      */
-    public static void beginStep(WatchedStep work) {
+    public static void beginStep(WatchedStep step) {
         Watchdog watchdog = OF_THREAD.get();
         if (watchdog != null) {
-            watchdog.currentSteps.put(Thread.currentThread(), work);
+            watchdog.currentSteps.put(Thread.currentThread(), step);
         }
     }
 
@@ -120,7 +122,7 @@ public final class Watchdog {
     }
 
     @SuppressWarnings("deprecation") // Java 17 has no Thread.threadId()
-    private void sampleThread(Thread thread, WatchedStep work) {
+    private void sampleThread(Thread thread, WatchedStep step) {
         long nanos = ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId());
         List<StackTraceElement> frames = new ArrayList<>(List.of(thread.getStackTrace()));
         // Put the outermost frame first.
@@ -129,13 +131,13 @@ public final class Watchdog {
         List<StackTraceElement> unchangedFrames =
                 previous == null ? List.of() : commonPrefix(previous.frames(), frames);
         StackTraceElement loop = innermostOfImplementation(unchangedFrames);
-        if (previous == null || previous.work() != work || loop == null) {
-            // The thread has moved on, so its time starts again.
-            samples.put(thread, new StackSample(work, frames, nanos));
+        if (previous == null || previous.step() != step || loop == null) {
+            // The thread is in a new step, or has not stayed in a method of the implementation. Restart its clock.
+            samples.put(thread, new StackSample(step, frames, nanos));
         } else if (nanos - previous.sinceNanos() < TimeUnit.SECONDS.toNanos(MAX_SECONDS)) {
-            samples.put(thread, new StackSample(work, unchangedFrames, previous.sinceNanos()));
+            samples.put(thread, new StackSample(step, unchangedFrames, previous.sinceNanos()));
         } else {
-            work.giveUp(loop);
+            step.giveUp(loop);
         }
     }
 
@@ -155,8 +157,8 @@ public final class Watchdog {
     }
 
     /**
-     * The innermost frame of the implementation. Null if there is none, or if that frame has called a design's hook or
-     * the checker. In that case the loop is not in the implementation.
+     * The innermost frame of the implementation, in a stack that lists the outermost frame first. Null if there is
+     * none. Also null if that frame has called a design or pagetwin's checker, since the loop is then in the callee.
      */
     private static @Nullable StackTraceElement innermostOfImplementation(List<StackTraceElement> frames) {
         StackTraceElement innermost = null;

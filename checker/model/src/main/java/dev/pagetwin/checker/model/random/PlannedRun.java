@@ -13,11 +13,11 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The plan for one run of a random search: a machine, a design to test on it, and a script that chooses the steps.
- * {@link RunSchedule} makes the plans. Executing one boots a {@link Twin}, which runs the specification and the design
- * in lockstep.
+ * The plan for one run of a random search. A <em>run</em> is a sequence of steps from boot. The plan names a machine, a
+ * <em>design</em> (the implementation to test), and a script that chooses the steps. {@link RunSchedule} makes the
+ * plans. Executing one boots a {@link Twin}, which runs the specification and the design in lockstep.
  *
- * @param compare what is compared after each step
+ * @param compare how strictly the specification and the design are compared after each step
  * @param preset the size of the machine, and the operations that the run may use
  * @param maxSteps a safety limit that the run is not expected to reach
  * @param script chooses and takes the steps. For a deterministic design it always chooses the same ones
@@ -26,15 +26,15 @@ public record PlannedRun(
         Origin origin, Design design, Compare compare, Preset preset, int maxSteps, Consumer<LiveRun> script) {
     /** Where a run's steps come from. */
     public enum Origin {
-        /** The steps of a seeded bug's counterexample. */
+        /** The saved steps that expose a known bug. */
         REPLAY,
         /** Newly generated steps, from boot. */
         FRESH,
-        /** Given steps, such as those of a seeded bug, combined with random ones. */
+        /** Prepared steps, such as those that expose a known bug, combined with random ones. */
         CONTINUED,
         /** The steps of an earlier run, combined with random ones. */
         MUTATED,
-        /** Fixed calls, in which a hardware race is tried at each PTE write. */
+        /** Fixed system calls. At each of their PTE writes, a racing hardware access to the page is tried. */
         SWEEP,
         /** Every case of one kind, such as every interruption of one call. */
         EXHAUSTIVE,
@@ -52,12 +52,13 @@ public record PlannedRun(
     }
 
     /**
-     * Takes the steps, and returns null if they pass. A failing run is replayed from boot, and the replay's failure is
-     * returned.
+     * Lets the script take its steps in {@code run}, and returns null if they pass. A failing run is replayed from boot
+     * with more checks, to find the first wrong step. The replay's failure is then returned.
      *
-     * @throws Unsupported if the run fails and its replay does not
+     * @throws Unsupported if the run fails, but its replay passes
      */
     public RandomSearch.@Nullable FailingRun execute(LiveRun run) {
+        // To save time, the invariants are not checked while the design is in the same state as the specification.
         script.accept(run.skippingInvariantsWhileEqual());
         if (!run.hasFailed()) {
             return null;

@@ -23,15 +23,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The driver of random testing. Executes the runs that a {@link RunSchedule} plans, until one fails or the budget is
- * spent. A run is one sequence of steps from boot, which the specification and the design take in lockstep.
+ * spent. A run is one sequence of steps from boot. The specification and the <em>design</em> (the implementation under
+ * test) take these steps in lockstep. Each run has a <em>preset</em>: a machine size with a set of allowed operations.
  *
  * <p>The search first replays the counterexamples of the seeded (deliberately planted) bugs. It then hands the
  * remaining runs to threads or cluster workers in batches. The outcome does not depend on the number or speed of the
  * workers: results are counted in the order of the runs, and batches run in parallel only if the step budget is sure to
  * cover them all.
  *
- * <p>The caller may say which failures are <em>wanted</em>. A wanted failure ends the search. An unwanted one goes to
- * the listener set by {@link #onUnwanted}, and the search continues.
+ * <p>The caller may pass a predicate that says which failures are <em>wanted</em>. A wanted failure ends the search.
+ * Any other failure goes to a {@linkplain #setUnwantedFailureListener listener}, and the search continues.
  */
 public final class RandomSearch {
     private static final int RUNS_PER_BATCH = 24;
@@ -53,8 +54,8 @@ public final class RandomSearch {
     /** A failing run before shrinking: its machine, its steps, and how the design diverged from the specification. */
     public record FailingRun(Preset preset, List<Op> ops, Divergence divergence) {
         /**
-         * Runs the same steps on the reference implementation, and returns its failure, or null if it passes. Every
-         * design builds on the reference's code, so a bug in that code is best shown without the design.
+         * Runs the same steps on pagetwin's own reference implementation. Returns its failure, or null if it passes.
+         * Every design reuses code of the reference. If the bug is in that code, it is best shown without the design.
          */
         public @Nullable FailingRun failureOnReference() {
             Run run = Run.of(preset.bounds(), Designs.reference(), Compare.STATE, ops);
@@ -85,13 +86,13 @@ public final class RandomSearch {
         onUnwanted = listener;
     }
 
-    /** Returns the first diverging run, or null at the limit. Call again to continue. */
+    /** Returns the first failing run, or null at the limit. Call again to continue. */
     public @Nullable FailingRun run(long seed, Limit limit, Progress progress) {
         return run(seed, limit, progress, found -> true);
     }
 
     /**
-     * Returns the first diverging run that is wanted, or null at the limit. Call again to continue. Replays of seeded
+     * Returns the first run with a wanted failure, or null at the limit. Call again to continue. Replays of seeded
      * bugs count neither towards the limit nor towards the coverage.
      *
      * @param wanted may be called by any thread
@@ -112,11 +113,12 @@ public final class RandomSearch {
         while (runs < schedule.replayCount() && !limit.stop().shouldStop()) {
             progress.at("replaying seeded bugs", 0, limit.steps());
             int count = (int) Math.min(RUNS_PER_BATCH, schedule.replayCount() - runs);
-            RunBatch.BatchResult replays = new RunBatch(seed, runs, count, /* maxSteps= */ Long.MAX_VALUE)
-                    .execute(schedule, found -> {
-                        failedReplays++;
-                        return wanted.test(found);
-                    });
+            RunBatch batch = new RunBatch(seed, /* first= */ runs, count, /* maxSteps= */ Long.MAX_VALUE);
+            // The batch calls this predicate once for each failure, so the predicate can count the failures.
+            RunBatch.BatchResult replays = batch.execute(schedule, failure -> {
+                failedReplays++;
+                return wanted.test(failure);
+            });
             runs += replays.tested().runs();
             replays.unwanted().forEach(onUnwanted);
             if (replays.found() != null) {
@@ -126,14 +128,17 @@ public final class RandomSearch {
         return null;
     }
 
-    /** Hands rounds of batches to the workers. Returns the first wanted failure, or null at the limit. */
+    /**
+     * Hands the workers a round of several batches, then the next round, and so on. Returns the first wanted failure,
+     * or null at the limit.
+     */
     private @Nullable FailingRun executeBatches(
             long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
         long stepsBefore = coverage.steps();
-        // The first round starts even if the replays have used up a short time limit.
-        boolean isFirstRound = limit.steps() > 0 && !limit.stop().shouldStop();
-        while (isFirstRound || !limit.isReached(coverage.steps() - stepsBefore)) {
-            isFirstRound = false;
+        // The first round ignores the time limit, which the replays may have used up already.
+        boolean forcesFirstRound = limit.steps() > 0 && !limit.stop().shouldStop();
+        while (forcesFirstRound || !limit.isReached(coverage.steps() - stepsBefore)) {
+            forcesFirstRound = false;
             long stepsSpent = coverage.steps() - stepsBefore;
             List<RunBatch> batches = nextBatches(seed, limit.steps() - stepsSpent);
             for (Supplier<RunBatch.BatchResult> result : workers.execute(batches, wanted, schedule)) {
@@ -187,7 +192,7 @@ public final class RandomSearch {
         return coverage;
     }
 
-    /** The totals of each preset and each size of stress run. */
+    /** The runs, steps and time so far, in one row for each preset. */
     public List<PresetRow> rows() {
         return List.copyOf(rows.values());
     }
@@ -197,7 +202,7 @@ public final class RandomSearch {
         return runs;
     }
 
-    /** The number of seeded bugs' runs that have failed, whether or not their failures were wanted. */
+    /** The number of replays of seeded bugs that have failed, whether or not their failures were wanted. */
     public int failedReplays() {
         return failedReplays;
     }

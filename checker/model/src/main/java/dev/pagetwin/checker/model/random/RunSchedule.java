@@ -18,28 +18,29 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * Decides what each run of a random search does. A run is one sequence of steps from boot, and depends only on the
- * design, the run's number and its seed. So the command {@code check}, its workers on a cluster and the test base class
- * {@code LockstepContract} all execute the same runs. The <em>design</em> is the implementation under test.
- * Thread-safe.
+ * Decides what each run of a random search does. A <em>run</em> is one sequence of steps from boot, which ends by
+ * reading back and freeing all memory. It depends only on its number, its seed and the <em>design</em> (the
+ * implementation under test). So the command line, the workers of a cluster and a user's JUnit tests all execute the
+ * same runs. Thread-safe.
  *
- * <p>A preset is a machine size with a set of allowed operations. A seeded bug is a known bug whose counterexample is
- * shipped with the checker. {@link #planRun} picks the first of these kinds of run that is due:
+ * <p>Each run has a <em>preset</em>: a machine size with a set of allowed operations. There are four kinds of run, and
+ * {@link #planRun} picks the first kind that is due:
  *
  * <ol>
- *   <li>A <em>replay</em> of a seeded bug's steps, planned by {@link BugReplayPlanner}. All replays come first.
- *   <li>A {@link StressRun} on a machine of realistic size. One pass through all stress machines is a <em>lap</em>.
- *   <li>An {@link ExhaustiveRun}, which works through a fixed list of cases, such as all points at which a call can be
+ *   <li>A <em>replay</em> repeats the steps that expose a <em>seeded bug</em>, one of the known bugs that pagetwin
+ *       keeps as tests. All replays come first.
+ *   <li>A {@link StressRun} is a long run on a machine of realistic size. One pass through all these machines is a
+ *       <em>lap</em>.
+ *   <li>An {@link ExhaustiveRun} works through a fixed list of cases, such as all points at which a call can be
  *       interrupted. Each exhaustive run is due once, early in the search.
- *   <li>A <em>short run</em> on a small machine. Most runs are of this kind.
+ *   <li>A <em>short run</em> uses a small machine. Most runs are of this kind. Some are <em>mutants</em>, which vary
+ *       the steps of an earlier short run: see {@link MutantPlanner}. The {@link ShortRunPlanner} plans the others,
+ *       such as the <em>fresh</em> runs, whose steps are all random.
  * </ol>
  *
- * <p>Some short runs are <em>mutants</em>, which vary the steps of an earlier short run: see {@link MutantPlanner}. The
- * {@link ShortRunPlanner} plans the other short runs. Among these, a <em>fresh</em> run takes random steps from boot.
- *
- * <p>{@link #planRun} goes down the list, and at each kind subtracts the earlier runs of that kind from the run's
- * number. For example, if run 100 follows 60 replays and 4 stress runs, then 36 remains. That number decides whether an
- * exhaustive run is due. Every run ends by reading back and freeing all memory.
+ * <p>When it decides whether a kind is due, {@link #planRun} does not count the runs of the kinds listed above it. For
+ * example, suppose that 60 replays and 4 stress runs precede run 100. Then the number 100 - 60 - 4 = 36 decides whether
+ * run 100 is an exhaustive run.
  */
 public final class RunSchedule {
     /** One in so many short runs mutates an earlier one. */
@@ -51,7 +52,7 @@ public final class RunSchedule {
     /** The step limit of a stress run or an exhaustive run. */
     private static final int MAX_STRESS_STEPS = 48_000;
 
-    /** A retry is a run of the search for a {@link ShorterFailure}. One in so many retries is a stress run. */
+    /** One in so many runs that {@link #planRetry} plans is a stress run. */
     private static final int RETRIES_PER_STRESS_RUN = 8;
 
     /** The exhaustive runs are spread evenly over this many runs, not counting replays and stress runs. */
@@ -79,7 +80,10 @@ public final class RunSchedule {
 
     private final List<ExhaustiveRun> exhaustiveRuns;
 
-    /** Whether there are mutants. A mutant may leave its preset, so there are none if the user named presets. */
+    /**
+     * Whether there are mutants. A mutant may use operations that its parent's preset does not allow, so there are no
+     * mutants if the user has chosen the presets.
+     */
     private final boolean mutates;
 
     /**
@@ -97,7 +101,7 @@ public final class RunSchedule {
                 /* isFullSearch= */ false);
     }
 
-    /** Plans a full search, but takes only the presets and seeded bugs whose preset is relevant to the design. */
+    /** Plans a search with all kinds of run. Of the presets and seeded bugs, it takes only those that match. */
     public static RunSchedule forPresetsMatching(Design design, Compare compare, Predicate<Preset> isRelevant) {
         List<SeededBugRun> bugRuns = SeededBugRun.committed().stream()
                 .filter(bugRun -> isRelevant.test(bugRun.preset()))
@@ -114,8 +118,8 @@ public final class RunSchedule {
     /**
      * Plans a search. Presets and seeded bugs that do not apply to the design are left out.
      *
-     * @param presets {@link Presets#forRandomTests} for a full search. With any others, the search has only replays and
-     *     fresh runs
+     * @param presets if these are the default presets, {@link Presets#forRandomTests}, the search has all kinds of run.
+     *     Otherwise it has only replays and fresh runs
      * @throws BadInput if no preset applies to the design
      */
     public RunSchedule(Design design, Compare compare, List<Preset> presets, List<SeededBugRun> bugRuns) {
@@ -159,7 +163,7 @@ public final class RunSchedule {
         this.exhaustiveRuns = isFullSearch ? ExhaustiveRun.all(design) : List.of();
     }
 
-    /** A schedule for the same design, without seeded bugs' runs and stress runs. */
+    /** A schedule for the same design in other presets, without replays. */
     public RunSchedule onlyFromBootIn(List<Preset> presets) {
         return new RunSchedule(design, compare, presets, /* bugRuns= */ List.of());
     }
@@ -172,7 +176,7 @@ public final class RunSchedule {
         return compare;
     }
 
-    /** The presets of the runs from boot. */
+    /** The presets of the fresh runs. */
     public List<Preset> presets() {
         return shortRunPlanner.presets();
     }
@@ -217,18 +221,24 @@ public final class RunSchedule {
     }
 
     /**
-     * Plans a short run that draws single steps. So it is neither a mutant nor an {@link ActivityRun}, which draws
-     * whole activities such as a swap-out. {@code index} counts only short runs of this kind.
+     * Plans a short run that is neither a mutant nor an {@link ActivityRun} (a run of whole activities, such as
+     * swap-outs). {@code index} is its number among such runs.
      */
     public PlannedRun planShortRun(long index, long seed) {
         return shortRunPlanner.planSingleSteps(index, seed);
     }
 
-    /** The run with this number in the search for a {@link ShorterFailure}: only random runs, and many stress runs. */
+    /**
+     * Plans a run for {@link ShorterFailure}, which searches again after a failure to reach it in fewer steps. That
+     * search has only short runs without mutants, and more stress runs than usual.
+     */
     PlannedRun planRetry(long number, long seed) {
         boolean isStressRunDue = hasStressRuns() && number % RETRIES_PER_STRESS_RUN == 0;
         long stressTurn = number / RETRIES_PER_STRESS_RUN;
-        return isStressRunDue ? planStressRun(stressTurn, seed) : shortRunPlanner.plan(number - stressTurn, seed);
+        if (isStressRunDue) {
+            return planStressRun(stressTurn, seed);
+        }
+        return shortRunPlanner.plan(number - stressTurn, seed);
     }
 
     /**
@@ -269,8 +279,8 @@ public final class RunSchedule {
     /** Plans the stress run that follows {@code turn} other stress runs. */
     private PlannedRun planStressRun(long turn, long seed) {
         StressSize size = stressLaps.sizeOfRun(turn);
-        // The first lap keeps the preset's own CPU model, which is the strictest. Later laps draw a model from ~seed,
-        // so that the choice is independent of the steps.
+        // The first lap keeps the preset's own CPU model, which is the strictest. Later laps draw a random model. They
+        // draw it from ~seed, so that it is independent of the steps, which are drawn from the seed.
         Preset preset = turn < stressLaps.runsPerLap()
                 ? size.preset()
                 : cpuChooser.onRandomCpu(size.preset(), RandomNumbers.of(~seed));

@@ -12,19 +12,24 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
-/** A preset, and the steps with which the runs of a {@link RunSchedule} begin in it. Thread-safe. */
+/**
+ * A starting point for the runs of a random search: a machine, and the steps with which a run begins there. Random
+ * steps follow. Many runs of a {@link RunSchedule} share one start. Thread-safe.
+ */
 final class RunStart {
+    /** The size of the machine, and the operations that a run may use. */
     final Preset preset;
 
     /** The first steps; none for a run that is random from boot. */
     final List<Op> ops;
 
+    /** Whether the preset lets pages be swapped out. */
     final boolean swapsOut;
 
-    /** The variations of the preset, such as other page sizes, among which each run chooses one. */
+    /** The variants of the preset, such as with other page sizes. Each run chooses one. */
     final List<Preset> variants;
 
-    /** The generator of each variant, by its index. Created on first use. */
+    /** The generator of random steps for each variant, by the variant's index. Created on first use. */
     private final Map<Integer, Generator> generators = new ConcurrentHashMap<>();
 
     RunStart(Preset preset, List<Op> ops, List<Preset> variants) {
@@ -33,21 +38,25 @@ final class RunStart {
         this.swapsOut = preset.swapsOut();
         this.variants = new ArrayList<>(variants);
         if (!ops.isEmpty() && !ModelSize.isLarge(preset.bounds())) {
-            // Given steps may also be continued with every operation, on a slightly larger machine.
+            // Add a variant whose machine is slightly larger, and in which any operation may follow the first steps.
             this.variants.add(DesignPresets.widened(variants.get(0)));
         }
     }
 
     /**
-     * One start for each seeded bug that applies to the design. Those whose preset suits the design without changes
-     * come first, because a failure reads best there.
+     * Makes a start from the steps that expose each seeded (deliberately planted) bug. A bug is left out if the design
+     * (the implementation under test) does not support its machine.
+     *
+     * <p>A design may have its own settings for when tags are saved and zeroed, and a bug's preset is then adapted to
+     * them. The starts with an unchanged preset come first, because their failures are the easiest to understand.
      */
     static List<RunStart> ofSeededBugs(
             Design design, List<SeededBugRun> bugRuns, Function<Preset, List<Preset>> variants) {
         List<RunStart> unchanged = new ArrayList<>();
         List<RunStart> adapted = new ArrayList<>();
         for (SeededBugRun bugRun : bugRuns) {
-            if (design.skipReason(bugRun.preset().bounds()) != null) {
+            boolean isUnsupported = design.skipReason(bugRun.preset().bounds()) != null;
+            if (isUnsupported) {
                 continue;
             }
             Preset fitted = DesignPresets.withProfileOfDesign(bugRun.preset(), design);

@@ -8,13 +8,23 @@ import java.util.List;
 
 /**
  * Says in words how much of its {@link RunSchedule} a random search has executed, such as "100 of 240 seeded bugs
- * replayed". The reports of {@code check} and of the test base class {@code LockstepContract} print these phrases.
- * {@link RunSchedule} explains the kinds of run.
+ * replayed". Reports print these phrases. A search has four kinds of run:
+ *
+ * <ul>
+ *   <li>a <em>replay</em> repeats the steps that expose a seeded (deliberately planted) bug;
+ *   <li>a <em>stress run</em> uses a machine of realistic size. One pass through all these machines is a <em>lap</em>;
+ *   <li>an <em>exhaustive run</em> tries every case of one kind, such as each allocation that can fail;
+ *   <li>a <em>short run</em> uses a small machine. Some short runs are <em>sweeps</em>, which try a racing hardware
+ *       access at each PTE write.
+ * </ul>
+ *
+ * <p>A user may restrict the search by naming <em>presets</em>, which are machine sizes with their allowed operations.
+ * The search then has no stress runs, exhaustive runs or sweeps.
  */
 public final class ScheduleProgress {
     /**
-     * A sweep is a short run that tries a hardware race at each PTE write. Until all sweeps are done, at least one in
-     * so many short runs is a sweep.
+     * Until all sweeps are done, at least one in so many short runs is a sweep. So 10 sweeps are sure to be done after
+     * 30 short runs.
      */
     private static final long MAX_SHORT_RUNS_PER_SWEEP = 3;
 
@@ -40,7 +50,7 @@ public final class ScheduleProgress {
         this.plannedSweeps = plannedSweeps;
     }
 
-    /** Says how many seeded (deliberately planted) bugs the search has replayed. */
+    /** Says how many seeded bugs the search has replayed. */
     public String describeReplays() {
         if (plannedReplays == 0) {
             return "no seeded bug replayed";
@@ -80,7 +90,7 @@ public final class ScheduleProgress {
         return String.join("; ", parts);
     }
 
-    /** Says what the search has left out of a default search, and why. The list is empty if nothing is left out. */
+    /** Says what a default search would have tested and this search has not, and why. Empty if there is nothing. */
     public List<String> describeOmissions() {
         if (hasUserNamedPresets()) {
             return List.of("other presets and real sizes, since presets were named");
@@ -91,7 +101,7 @@ public final class ScheduleProgress {
         return List.of("some real sizes or exhaustive runs, since the search was short");
     }
 
-    /** A search has stress runs unless the user has named its presets. */
+    /** Only named presets switch the stress runs off, so their absence shows that the user has named presets. */
     private boolean hasUserNamedPresets() {
         return stressLaps.runsPerLap() == 0;
     }

@@ -17,22 +17,25 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Plans the short runs of a {@link RunSchedule}, except for mutants (runs that vary an earlier run). They rotate
- * through four sources of steps:
+ * Plans the short runs of a random search, except for those that vary an earlier run. A short run tests a
+ * <em>design</em> (the implementation under test) on a small machine. Its <em>preset</em> gives the machine's size and
+ * the allowed operations. The runs rotate through four sources of steps:
  *
  * <ul>
- *   <li>an {@link ActivityRun} makes random whole calls;
- *   <li>a <em>fresh</em> run takes random steps from boot;
- *   <li>a <em>continued</em> run follows given steps, those of a seeded (deliberately planted) bug or of a
- *       {@link PartialFolio}, and then takes random steps. It may first cut the given steps short, or insert random
- *       steps among them;
- *   <li>a <em>sweep</em> makes the fixed calls of a {@link CleanFolioRun} on a folio with clean PTEs, and tries a
- *       hardware race at each PTE write.
+ *   <li>An {@link ActivityRun} does random whole activities, such as a swap-out or a migration.
+ *   <li>A <em>fresh</em> run takes random steps from boot.
+ *   <li>A <em>continued</em> run follows prepared steps, and then takes random steps. It may also cut the prepared
+ *       steps short, or insert random steps among them. The prepared steps either expose a seeded (deliberately
+ *       planted) bug, or build a {@link PartialFolio}: a large folio that lacks one page.
+ *   <li>A <em>sweep</em> makes the fixed system calls of a {@link CleanFolioRun}, and tries a racing hardware access at
+ *       each PTE write.
  * </ul>
  *
- * <p>The source is chosen in stages, by the run's index. For example, {@link #plan} gives every fifth index to an
- * {@link ActivityRun}. It renumbers the other indexes without gaps, and passes them to {@link #planSingleSteps}, which
- * divides them again. Thread-safe.
+ * <p>A {@link RunStart} is a preset together with the prepared steps, if there are any.
+ *
+ * <p>The source is chosen in three stages, by the run's index. Stage 1, {@link #plan}, gives the indexes 4, 9, 14 and
+ * so on to activity runs. It renumbers the other indexes without gaps, so that 5 becomes 4, and passes them on. Stages
+ * 2 and 3 divide their indexes in a similar way. Thread-safe.
  */
 final class ShortRunPlanner {
     /** Stage 1: of all runs of this planner, one in so many is an {@link ActivityRun}. */
@@ -51,7 +54,7 @@ final class ShortRunPlanner {
     private final Compare compare;
     private final CpuChooser cpuChooser;
 
-    /** One start without steps for each preset that applies to the design. */
+    /** The starts of fresh runs: one for each preset that applies to the design. They have no prepared steps. */
     private final List<RunStart> freshStarts;
 
     /** The starts of continued runs: the seeded bugs on small machines. Empty if the search has only fresh runs. */
@@ -60,12 +63,12 @@ final class ShortRunPlanner {
     /** The starts of the continued runs that begin with a {@link PartialFolio}. */
     private final List<RunStart> partialFolios;
 
-    /** The sweeps, for a design with page tables of its own. They take the place of the first continued runs. */
+    /** The sweeps; empty unless the design has its own page table code. They replace the first continued runs. */
     private final List<CleanFolioRun> sweeps;
 
     /**
-     * The machines of the {@link ActivityRun}s. Empty for a design that changes core mm, which gains more from the
-     * variety of single steps.
+     * The presets of the {@link ActivityRun}s. Empty for a design that changes core mm code, because random single
+     * steps test such a design better.
      */
     private final List<Preset> activityRunPresets;
 
@@ -98,13 +101,13 @@ final class ShortRunPlanner {
                 .filter(start -> design.skipReason(start.preset().bounds()) == null)
                 .map(start -> new RunStart(start.preset(), start.ops(), variants.apply(start.preset())))
                 .toList();
-        // Sweeps test page table code. A design with such code of its own asks to be tested on several CPU models, and
-        // every other design lists only the default CPU.
+        // Sweeps test page table code. Only a design with its own page table code lists more than one CPU model.
         boolean hasOwnPageTables = design.cpus().size() > 1;
-        // A search that compares only the results of steps gets no races. A lost dirty bit shows only in the state.
+        // A sweep looks for lost dirty bits. These show only in the state, and not in the results that steps return.
         boolean checksStates = compare != Compare.RESULTS;
         boolean hasSweeps = hasOwnPageTables && !continuedStarts.isEmpty() && checksStates;
         this.sweeps = hasSweeps ? CleanFolioRun.all(design.cpus()) : List.of();
+        // A design that "has only hooks" supplies the architecture's callbacks, and leaves core mm code as it is.
         this.activityRunPresets = isFullSearch && design.hasOnlyHooks() ? ActivityRun.presets(design) : List.of();
     }
 
@@ -195,8 +198,9 @@ final class ShortRunPlanner {
     }
 
     /**
-     * Chooses the starts in rotation. A design that is only a store of saved tags does little without swap, so every
-     * second run of such a design gets a random start whose preset swaps.
+     * Chooses the starts in rotation, with one exception. A design that only stores the tags of swapped-out pages does
+     * little without swap. So on odd turns such a design gets a random start that swaps, and only the even turns
+     * rotate.
      */
     private RunStart chooseStart(List<RunStart> starts, long turn, RandomNumbers random) {
         if (design.onlyStoresSwapTags() && turn % 2 == 1) {
@@ -211,8 +215,8 @@ final class ShortRunPlanner {
     }
 
     /**
-     * Whether runs also try steps that must be rejected. A design of only hooks cannot change what is rejected, so it
-     * does not need them.
+     * Whether runs also try invalid steps, to test that the design rejects them. Only core mm code rejects steps, so
+     * this is pointless for a design that has only hooks.
      */
     boolean testsRejections() {
         return !design.hasOnlyHooks();

@@ -7,21 +7,24 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Tells a {@link RunSchedule} when stress runs are due, and which machine each gets. A stress run is a long run on a
- * machine of realistic size. A <em>lap</em> is one pass through all stress machines that apply to the design. The first
- * lap comes early and quickly, so that even a short search tests every size. Thread-safe.
+ * Tells a {@link RunSchedule} which runs of a random search are stress runs, and which machine each gets. A stress run
+ * is a long run on a machine of realistic size. Most other runs are short, and use small machines.
+ *
+ * <p>A <em>lap</em> has one stress run for each large machine that the <em>design</em> (the implementation under test)
+ * supports. The stress runs of the first lap come early and close together, so that even a short search tests every
+ * size. Thread-safe.
  */
 final class StressLaps {
-    /** The first lap is spread evenly over so many runs. */
-    private static final int RUNS_IN_FIRST_LAP = 700;
+    /** The stress runs of the first lap are spread evenly among this many runs of the search. */
+    private static final int SPAN_OF_FIRST_LAP = 700;
 
     /**
-     * For a design that changes core mm, the first lap begins after so many runs. Such a change is most likely wrong in
-     * some interleaving, which short runs find best. For a design of hooks, the lap begins at once.
+     * For a design that changes core mm code, the first lap begins after this many runs. The bugs of such a design are
+     * mostly races, which short runs find best. For a design that only has architecture hooks, the lap begins at once.
      */
     private static final int RUNS_BEFORE_FIRST_LAP_OF_CORE_MM = 3_000;
 
-    /** Later stress runs are rarer, since each costs as much as dozens of short runs. */
+    /** After the first lap, one in so many runs is a stress run. Each costs as much as dozens of short runs. */
     private static final int RUNS_PER_LATER_STRESS_RUN = 600;
 
     private final Design design;
@@ -33,7 +36,7 @@ final class StressLaps {
     /** @param isEnabled whether the search has stress runs at all */
     StressLaps(Design design, boolean isEnabled) {
         this.design = design;
-        this.runsPerLap = isEnabled ? sizesFor(design, 0).size() : 0;
+        this.runsPerLap = isEnabled ? sizesFor(design, /* lap= */ 0).size() : 0;
     }
 
     /** The number of stress runs in a lap; 0 if the search has none. */
@@ -41,22 +44,29 @@ final class StressLaps {
         return runsPerLap;
     }
 
-    /** The number of stress runs among the first so many runs after the replays of seeded bugs. */
-    long stressRunsAmongFirst(long afterReplays) {
-        long lapStart = design.hasOnlyHooks() ? 0 : RUNS_BEFORE_FIRST_LAP_OF_CORE_MM;
-        long lapEnd = lapStart + RUNS_IN_FIRST_LAP;
-        if (runsPerLap == 0 || afterReplays <= lapEnd) {
-            long runsIntoLap = Math.max(0, afterReplays - lapStart);
-            return runsIntoLap * runsPerLap / RUNS_IN_FIRST_LAP;
+    /**
+     * How many of the first {@code runs} runs are stress runs. A search begins by replaying known bugs, and those
+     * replays are not counted in {@code runs}.
+     */
+    long stressRunsAmongFirst(long runs) {
+        if (runsPerLap == 0) {
+            return 0;
         }
-        return runsPerLap + (afterReplays - lapEnd) / RUNS_PER_LATER_STRESS_RUN;
+        long firstLapStart = design.hasOnlyHooks() ? 0 : RUNS_BEFORE_FIRST_LAP_OF_CORE_MM;
+        long firstLapEnd = firstLapStart + SPAN_OF_FIRST_LAP;
+        if (runs <= firstLapEnd) {
+            // For example, half of the lap's stress runs are done halfway through its span.
+            long runsIntoSpan = Math.max(0, runs - firstLapStart);
+            return runsIntoSpan * runsPerLap / SPAN_OF_FIRST_LAP;
+        }
+        return runsPerLap + (runs - firstLapEnd) / RUNS_PER_LATER_STRESS_RUN;
     }
 
     /** The machine of the stress run with this index, from 0. */
     StressSize sizeOfRun(long index) {
         List<StressSize> sizes = sizesOfLap(index / runsPerLap);
         long indexInLap = index % runsPerLap;
-        // A later lap may have fewer machines than the first.
+        // A later lap may have fewer machines than the first. It then uses its first machines again.
         return sizes.get((int) (indexInLap % sizes.size()));
     }
 
@@ -65,7 +75,10 @@ final class StressLaps {
         return laps.computeIfAbsent(number, lap -> sizesFor(design, lap));
     }
 
-    /** The machines of a lap that apply to the design. A store of saved tags gets only those that fill swap. */
+    /**
+     * The machines of a lap that the design supports, which are those without a skip reason. A design that only stores
+     * the tags of swapped-out pages gets only the machines whose stress run fills swap.
+     */
     private static List<StressSize> sizesFor(Design design, long lap) {
         return StressSize.ofLap(lap).stream()
                 .filter(size -> design.skipReason(size.preset().bounds()) == null)

@@ -4,15 +4,22 @@ import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
 import java.util.Arrays;
 
 /**
- * The successors of one chunk of the frontier, ready to be sent. {@link ChunkExpander} fills the batch and
- * {@link SliceWorker} packs it into messages. The arrays are reused for the next chunk.
+ * Holds newly found states of a parallel breadth-first search until they are sent to the workers that own them. The
+ * search expands a <em>chunk</em> of consecutive states, the <em>parents</em>, at a time. A batch holds the successors
+ * of one chunk. {@link ChunkExpander} fills the batch, and {@link SliceWorker} packs it into messages. The arrays are
+ * reused for the next chunk.
  *
- * <p>Each successor has a key, an origin and, unless a state is its own key, a payload with the encoded state. They are
- * kept in parallel arrays, sorted by hash partition and then by the order of discovery.
+ * <p>A successor has three parts, which are kept in parallel arrays:
  *
- * <p>An <em>origin</em> says where a successor came from. From the top bit down, this long holds the parent's index in
- * the chunk, the successor's ordinal (0 for the parent's first transition, and so on) in 24 bits, and the action in 12
- * bits.
+ * <ul>
+ *   <li>The <em>key</em> identifies the state. Its hash selects the state's <em>partition</em>, and so its owner.
+ *   <li>The <em>payload</em> is the encoded state. There are no payloads if a state fits into its key.
+ *   <li>The <em>origin</em> is a long that says how the state was reached. The top 28 bits are the parent's index in
+ *       the chunk. The next 24 bits are the <em>ordinal</em>: 0 for the parent's first successor, and so on. The low 12
+ *       bits are the <em>action</em>: a number for the kind of step that was taken.
+ * </ul>
+ *
+ * <p>The successors are sorted by partition, and within a partition in the order in which they were found.
  */
 final class SuccessorBatch {
     private static final int ACTION_BITS = 12;
@@ -27,18 +34,19 @@ final class SuccessorBatch {
     private long[] origins = new long[0];
     private int[] payloadOffsets = new int[0];
     private long[] payload = new long[0];
+    /** The number of longs at the start of {@link #payload} that are filled. */
     private int payloadUsed;
 
     /**
-     * @param keyWords words of a key
-     * @param carriesPayload whether the states are more than their keys
+     * @param keyWords the length of a key in longs: 1 or 2
+     * @param hasPayloads false if a state fits into its key
      */
-    SuccessorBatch(int keyWords, boolean carriesPayload) {
+    SuccessorBatch(int keyWords, boolean hasPayloads) {
         this.keyWords = keyWords;
-        this.hasPayloads = carriesPayload;
+        this.hasPayloads = hasPayloads;
     }
 
-    /** The position of the first parent in its level. Batches arrive in this order. */
+    /** The position of the chunk's first parent among the states of its depth. Batches arrive in this order. */
     long chunkPosition() {
         return chunkPosition;
     }
@@ -65,6 +73,7 @@ final class SuccessorBatch {
         return keys;
     }
 
+    /** All payloads, one after the other. */
     long[] payload() {
         return payload;
     }
@@ -95,12 +104,12 @@ final class SuccessorBatch {
     }
 
     /** Starts a batch for the chunk whose first state has this position. */
-    void begin(long firstParent) {
-        chunkPosition = firstParent;
+    void begin(long firstParentPosition) {
+        chunkPosition = firstParentPosition;
         payloadUsed = 0;
     }
 
-    /** Appends a payload, optionally length-prefixed; returns its offset. */
+    /** Appends a payload, and returns its offset. With {@code withLength}, the payload's length is stored first. */
     int appendPayload(long[] words, int from, int length, boolean withLength) {
         int need = payloadUsed + length + 1;
         if (need > payload.length) {
@@ -117,10 +126,13 @@ final class SuccessorBatch {
     }
 
     /**
-     * Takes over the successors that were found, sorted by partition with a counting sort.
+     * Copies the successors from the three {@code found} arrays into this batch, and sorts them by partition on the way
+     * (a counting sort). Their payloads must have been appended already.
      *
-     * @param count the number of successors in the three parallel arrays
+     * @param foundOffsets for each successor, the offset that {@link #appendPayload} has returned
+     * @param count the number of successors
      * @param histogram the number of successors in each partition
+     * @param partitionBits log2 of the number of partitions
      */
     void fillSortedByPartition(
             long[] foundKeys, long[] foundOrigins, int[] foundOffsets, int count, int[] histogram, int partitionBits) {
@@ -135,7 +147,8 @@ final class SuccessorBatch {
             }
         }
         for (int i = 0; i < count; i++) {
-            int partition = KeyHash.partitionOf(KeyHash.ofKeyAt(foundKeys, i * keyWords, keyWords), partitionBits);
+            long hash = KeyHash.ofKeyAt(foundKeys, i * keyWords, keyWords);
+            int partition = KeyHash.partitionOf(hash, partitionBits);
             int to = nextIndexByPartition[partition]++;
             origins[to] = foundOrigins[i];
             if (keyWords == 1) {

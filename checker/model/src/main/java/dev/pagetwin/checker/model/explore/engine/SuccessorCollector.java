@@ -5,12 +5,14 @@ import dev.pagetwin.checker.model.explore.engine.keys.RecentKeys;
 import java.util.Arrays;
 
 /**
- * Collects the successors that a {@link ChunkExpander} finds for one chunk of states, and drops most duplicates among
- * them. At the end of the chunk, it sorts them by hash partition into a {@link SuccessorBatch}. The arrays are reused
+ * Collects the successor states that one thread of a breadth-first search finds, and drops most duplicates among them.
+ * The thread's {@link ChunkExpander} works on a <em>chunk</em> of consecutive states at a time. At the end of a chunk,
+ * this class sorts the successors into a {@link SuccessorBatch}, which is sent to other threads. The arrays are reused
  * for the next chunk.
  *
- * <p>A successor's <em>key</em> identifies it, its <em>payload</em> is its full encoding, and its <em>origin</em> says
- * how it was reached; see {@link SuccessorBatch#packOrigin}.
+ * <p>A successor's <em>key</em> identifies it, and its <em>payload</em> is its full encoding. Its <em>origin</em> packs
+ * its parent and the step from there into a long. The hash of the key selects a <em>partition</em>: the share of all
+ * states to which the successor belongs. The batch is sorted by partition.
  */
 final class SuccessorCollector {
     /** The number of successors for which the arrays have room at first. */
@@ -28,6 +30,7 @@ final class SuccessorCollector {
     /** How many of the collected successors belong to each partition. */
     private final int[] countByPartition;
 
+    /** A small cache of the keys collected last. A duplicate is dropped only if its key is still in this cache. */
     private final RecentKeys recentKeys;
 
     // The successors collected so far, in parallel arrays. The offsets point into the payloads of the batch.
@@ -52,7 +55,7 @@ final class SuccessorCollector {
         this.batch = new SuccessorBatch(keyWords, hasPayloads);
     }
 
-    /** Starts to collect the successors of the chunk whose first state has this position. */
+    /** Starts a chunk. {@code chunkPosition} locates the chunk's first state among the states of the same depth. */
     void beginChunk(SuccessorBatch output, long chunkPosition) {
         batch = output;
         batch.begin(chunkPosition);
@@ -76,7 +79,10 @@ final class SuccessorCollector {
         }
     }
 
-    /** Collects a successor whose payload is in {@code words}. If keys have only one word, {@code hi} is ignored. */
+    /**
+     * Collects a successor whose payload is the {@code length} longs at {@code words[from]}. Its key is the pair of
+     * {@code hi} and {@code lo}, or only {@code lo} if keys have one word.
+     */
     void add(long origin, long hi, long lo, long[] words, int from, int length) {
         long hash = keyWords == 1 ? KeyHash.of(lo) : KeyHash.of(hi, lo);
         boolean isNew = keyWords == 1 ? recentKeys.add(hash, lo) : recentKeys.add(hash, hi, lo);

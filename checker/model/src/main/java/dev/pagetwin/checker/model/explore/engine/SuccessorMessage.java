@@ -3,27 +3,35 @@ package dev.pagetwin.checker.model.explore.engine;
 import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
 
 /**
- * The format of a {@link ShuffleMessage} that carries successor states from one slice of the search to another, and a
- * cursor that reads one such message. A message with n successors is an array of longs:
+ * Writes and reads the messages in which the workers of a parallel breadth-first search send each other newly found
+ * states, the <em>successors</em>. {@link #encode} writes a message, and an instance is a cursor that reads one. A
+ * message with n successors is an array of longs:
  *
  * <ol>
- *   <li>the number n;
- *   <li>n keys, which identify the states;
- *   <li>n origins, each with a successor's parent, ordinal and action; see {@link SuccessorBatch#packOrigin};
- *   <li>n payloads, the encoded states, unless each state is its own key. A payload of variable length starts with the
- *       length of its rest.
+ *   <li>The number n.
+ *   <li>n keys, which identify the states.
+ *   <li>n origins. An origin packs the index of the successor's parent, and the step from there, into one long.
+ *   <li>n payloads, which are the encoded states. They are left out if a state fits into its key. If payloads vary in
+ *       length, each is preceded by its length.
  * </ol>
  *
- * <p>The successors are sorted by hash partition, so the receiver can read one partition after the other.
+ * <p>The search divides all states into <em>partitions</em> by the hash of their keys. A message is sorted by
+ * partition, so the receiver can read one partition after the other.
  */
 final class SuccessorMessage {
     private static final int KEYS_OFFSET = 1;
 
+    /** The length of a key in longs. */
     private final int keyWords;
+
+    /** The length of a payload in longs: 0 if there are no payloads, or {@link Model#VARIABLE}. */
     private final int payloadWords;
 
-    /** The position of the first state of the chunk whose expansion produced this message. */
-    private final long firstParent;
+    /**
+     * The parents of a message's successors have consecutive positions among the states of their depth. This is the
+     * first position. The parent's index in an origin is relative to it.
+     */
+    private final long firstParentPosition;
 
     private final long[] words;
     private final int count;
@@ -35,11 +43,12 @@ final class SuccessorMessage {
     /** The offset of that successor's payload. */
     private int payloadOffset;
 
-    /** Starts to read a message. The lengths are those of the {@link Model}. */
+    /** Starts to read a message. */
     SuccessorMessage(ShuffleMessage message, int keyWords, int payloadWords) {
         this.keyWords = keyWords;
         this.payloadWords = payloadWords;
-        this.firstParent = ShuffleMessage.sequenceNumber(message.address());
+        // The sender uses the first parent's position as the message's sequence number.
+        this.firstParentPosition = ShuffleMessage.sequenceNumber(message.address());
         this.words = message.words();
         this.count = (int) words[0];
         this.originsOffset = KEYS_OFFSET + count * keyWords;
@@ -78,7 +87,11 @@ final class SuccessorMessage {
         return payloadWords == Model.VARIABLE ? (int) words[offset] + 1 : payloadWords;
     }
 
-    /** Reads on for as long as the successors belong to this partition, and adds them to its inbox. */
+    /**
+     * Adds the next successors to the partition's inbox. Stops at the first successor of another partition.
+     *
+     * @param partitionBits log2 of the number of partitions
+     */
     void deliverTo(PartitionInbox inbox, int partition, int partitionBits) {
         while (nextIndex < count) {
             int keyOffset = KEYS_OFFSET + nextIndex * keyWords;
@@ -87,8 +100,8 @@ final class SuccessorMessage {
                 return;
             }
             long origin = words[originsOffset + nextIndex];
-            inbox.add(
-                    words, keyOffset, payloadOffset, hash, firstParent + SuccessorBatch.parentIndexOf(origin), origin);
+            long parentPosition = firstParentPosition + SuccessorBatch.parentIndexOf(origin);
+            inbox.add(words, keyOffset, payloadOffset, hash, parentPosition, origin);
             payloadOffset += payloadLength(words, payloadOffset, payloadWords);
             nextIndex++;
         }

@@ -8,9 +8,10 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Rebuilds the trace to a violation. The search keeps no states of earlier levels, only a link from each state to its
- * parent, with the state's <em>ordinal</em>: its index among the parent's successors. So the trace is rebuilt in two
- * passes:
+ * Rebuilds the steps that lead to a violation which a breadth-first search has found. The search knows a state by its
+ * <em>level</em> (its depth) and its <em>position</em> in that level. It does not keep the states of earlier levels.
+ * For each of them it keeps only a link: the parent's position, and the state's <em>ordinal</em>, which is its index
+ * among the parent's successors. So the trace is rebuilt in two passes:
  *
  * <ol>
  *   <li>Follow the links back to an initial state, and collect the ordinals.
@@ -18,24 +19,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 final class TraceRebuilder {
+    /** Checks the state that was loaded into it last, and passes each successor of that state to a {@link Sink}. */
     private final Expander expander;
-    private final Picker picker;
-    private final ParentLookup origins;
 
-    TraceRebuilder(Model model, ParentLookup origins) {
+    private final Picker picker;
+    private final ParentLookup parents;
+
+    TraceRebuilder(Model model, ParentLookup parents) {
         this.expander = model.expander();
         this.picker = new Picker(model.payloadWords());
-        this.origins = origins;
+        this.parents = parents;
     }
 
-    /** The first violation that expanding this level has found, with a shortest trace. */
+    /** Builds the violation, with its trace, for the first bad state or bad step that was found in this level. */
     SearchResult.Violation violation(FirstViolations found, int level) {
         if (found.hasBadState()) {
             ShortestTrace trace = replay(ordinalsLeadingTo(level, found.badStatePosition()));
             loadPicked();
             return violation(expander.violation(), trace, /* ofProgress= */ false);
         }
-        // A transition violates a property. Trace the way to the state from which it starts, and then take it.
+        // No state is bad, but a step violates a property. The trace leads to the state before that step, and takes it.
         Deque<Integer> ordinals = ordinalsLeadingTo(level, found.badStepParentPosition());
         ordinals.addLast(found.badStepOrdinal());
         ShortestTrace trace = replay(ordinals);
@@ -46,12 +49,14 @@ final class TraceRebuilder {
     SearchResult.Violation stall(int level, long position) {
         ShortestTrace trace = replay(ordinalsLeadingTo(level, position));
         loadPicked();
+        // The expander reports a lack of progress only while it expands the state.
         expander.expand(picker);
-        return violation(picker.stall, trace, /* ofProgress= */ true);
+        return violation(picker.brokenProgressProperty, trace, /* ofProgress= */ true);
     }
 
     private static SearchResult.Violation violation(
             @Nullable String brokenProperty, ShortestTrace trace, boolean ofProgress) {
+        // The search has seen a violation here. If the replay sees none, the model has behaved differently.
         if (brokenProperty == null) {
             throw new TraceNotRepeated("the model's property check is not deterministic");
         }
@@ -75,40 +80,42 @@ final class TraceRebuilder {
 
     /** Loads the state that was picked last into the expander. */
     private void loadPicked() {
+        // Only the last step of a trace may violate a property, and nothing is loaded after such a step.
         if (picker.brokenProperty != null) {
             throw new TraceNotRepeated("the model's steps are not deterministic");
         }
         expander.load(picker.state(), 0, picker.state().length);
     }
 
-    private Deque<Integer> ordinalsLeadingTo(int depth, long state) {
+    private Deque<Integer> ordinalsLeadingTo(int lastLevel, long lastPosition) {
         Deque<Integer> ordinals = new ArrayDeque<>();
-        long position = state;
-        for (int level = depth; level >= 0; level--) {
-            ParentLookup.ParentLink origin = origins.parentOf(level, position);
-            ordinals.addFirst(origin.ordinal());
-            position = origin.parent();
+        long position = lastPosition;
+        for (int level = lastLevel; level >= 0; level--) {
+            ParentLookup.ParentLink link = parents.parentOf(level, position);
+            ordinals.addFirst(link.ordinal());
+            position = link.parent();
         }
         return ordinals;
     }
 
-    /** A sink that keeps only the successor with a given ordinal. */
+    /** Receives all successors of a state, and keeps only the one whose ordinal was passed to {@link #want}. */
     private static final class Picker implements Sink {
+        /** The length of an encoded state in longs, or 0 if a state is just its one-word key. */
         private final int payloadWords;
 
-        /** How many more transitions to skip before picking one. Negative after the pick. */
+        /** How many more successors to skip before picking one. Negative after the pick. */
         private int toSkip;
 
-        /** The action of the picked transition, or -1 if none was picked yet. */
+        /** The number for the kind of the picked step, or -1 if nothing was picked yet. */
         private int action;
 
         private long[] state = {};
 
-        /** The property that the picked transition violates, or null. */
+        /** The property that the picked step violates, or null. */
         private @Nullable String brokenProperty;
 
         /** The progress property that the expanded state violates, or null. */
-        private @Nullable String stall;
+        private @Nullable String brokenProgressProperty;
 
         private Picker(int payloadWords) {
             this.payloadWords = payloadWords;
@@ -142,7 +149,7 @@ final class TraceRebuilder {
 
         @Override
         public void successor(int byAction, long hi, long lo, long[] words, int from, int length) {
-            // In a model without payloads, the one-word key is the whole state.
+            // hi and lo are the halves of the state's key. A key of one word is in lo.
             offer(byAction, payloadWords == 0 ? new long[] {lo} : Arrays.copyOfRange(words, from, from + length));
         }
 
@@ -161,12 +168,12 @@ final class TraceRebuilder {
 
         @Override
         public void stateStalls(String reason) {
-            stall = reason;
+            brokenProgressProperty = reason;
         }
 
         @Override
         public void count(int counter) {
-            // The search has counted already.
+            // The search has already updated the coverage counters for these steps.
         }
     }
 }

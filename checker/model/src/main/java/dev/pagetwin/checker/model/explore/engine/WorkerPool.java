@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 
 /**
  * A pool of worker threads that includes the calling thread. {@link #run} runs one task on all workers at once, as each
- * phase of a {@link Search} does. {@link #inOrder} spreads numbered tasks over the workers.
+ * phase of a {@link Search} does. {@link #inOrder} spreads numbered tasks over the workers of a temporary pool.
  */
 public final class WorkerPool implements AutoCloseable {
 
@@ -36,7 +36,7 @@ public final class WorkerPool implements AutoCloseable {
     }
 
     /**
-     * Gives the task each worker's number, and waits for all workers.
+     * Runs the task once on each worker, with the worker's number as its argument, and waits for all workers.
      *
      * @throws RuntimeException if a task threw it. If several threw, the exception of the lowest-numbered worker is
      *     rethrown
@@ -75,8 +75,8 @@ public final class WorkerPool implements AutoCloseable {
     }
 
     /**
-     * Runs the tasks 0 to {@code count - 1} on a pool, and returns their results in that order. If a task threw, its
-     * supplier throws the same exception.
+     * Runs the tasks 0 to {@code count - 1} on a new pool. Returns one supplier for each task that ran, in the order of
+     * their numbers. A supplier returns its task's result, or throws what the task threw.
      *
      * <p>No further task starts once a task has thrown, or has given a result for which {@code isLast} is true. All
      * tasks with lower numbers still finish, so up to that task the results do not depend on the number of threads.

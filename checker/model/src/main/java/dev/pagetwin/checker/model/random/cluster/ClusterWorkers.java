@@ -24,19 +24,20 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Executes the batches of {@code check} on a cluster.
+ * Spreads the random testing of the command {@code check} over a cluster. The work comes in <em>batches</em> of random
+ * test runs. A {@link RunSchedule} turns a batch into steps for the <em>design</em>, the implementation under test.
  *
  * <ol>
- *   <li>The batches are divided evenly into one job for each shard of the cluster.
- *   <li>A worker executes its job's batches in order, up to the first that does not pass. It sends back what the
- *       passing batches have tested, but no failure.
- *   <li>This process executes the failed batch again, and the batches after it. So a failure is found and reported just
- *       as without a cluster.
+ *   <li>The batches are divided evenly into jobs. The cluster's number of <em>shards</em> says how many jobs it wants.
+ *   <li>A worker executes its job's batches in order, and stops at the first that fails. It sends back only the totals
+ *       of the batches that passed.
+ *   <li>The main process executes the failed batch again, and also the rest of that job. So a failure is found and
+ *       reported just as without a cluster.
  * </ol>
  *
- * @param name how the workers load the design
- * @param design the design in this process
- * @param presets the names of the presets, as the user gave them
+ * @param name names the design, so that a worker can load it
+ * @param design the design as the main process has loaded it
+ * @param presets the names of the machine configurations to test, as the user gave them
  */
 public record ClusterWorkers(Cluster cluster, DesignName name, Design design, List<String> presets)
         implements BatchWorkers {
@@ -44,7 +45,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
 
     private record ScheduleKey(Design design, Compare compare, List<String> presets) {}
 
-    /** The schedules of a worker's JVM. Reusing a schedule saves rebuilding its generators. */
+    /** The schedules that a worker's JVM has built. They are kept for later jobs, to save building them again. */
     private static final Map<ScheduleKey, RunSchedule> SCHEDULES = new ConcurrentHashMap<>();
 
     /**
@@ -71,7 +72,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
             List<RunBatch.BatchTotals> passed = new ArrayList<>();
             try {
                 for (RunBatch batch : batches) {
-                    RunBatch.BatchResult executed = batch.execute(schedule, found -> true);
+                    RunBatch.BatchResult executed = batch.execute(schedule, /* wanted= */ failure -> true);
                     if (executed.found() != null) {
                         break;
                     }
@@ -80,7 +81,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
             } catch (BadInput | Unsupported e) {
                 // The main process runs this batch again, and reports the error.
             }
-            // The design's probe measures its code coverage.
+            // The probe observes the design's code while it runs, and so measures its coverage.
             return new Answer(passed, design.probe().exportCoverage());
         }
     }
@@ -90,7 +91,13 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
         return BATCHES_PER_SHARD * Math.max(1, cluster.shards());
     }
 
-    /** @throws UncheckedIOException if the cluster fails */
+    /**
+     * Runs the jobs on the cluster, and returns one result for each batch, in order. A batch that has not passed on a
+     * worker is executed in the main process when its supplier is called.
+     *
+     * @param wanted accepts the failures that end a batch. A batch lists other failures as "unwanted", and goes on
+     * @throws UncheckedIOException if the cluster fails
+     */
     @Override
     public List<Supplier<RunBatch.BatchResult>> execute(
             List<RunBatch> batches, Predicate<RandomSearch.FailingRun> wanted, RunSchedule schedule) {
@@ -140,8 +147,8 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
     }
 
     /**
-     * Repeats, in this process, a batch that failed on a worker. Throws if it now passes, because the design is then
-     * not deterministic.
+     * Repeats, in the main process, a batch that failed on a worker. Throws if it now passes, because the design is
+     * then not deterministic.
      */
     private RunBatch.BatchResult repeatFailure(
             RunBatch batch, RunSchedule schedule, Predicate<RandomSearch.FailingRun> wanted) {

@@ -18,13 +18,13 @@ import java.util.List;
  * {@link FailingSaves} build their runs from activities. This class finds the page that an activity is about, and
  * leaves the steps to {@link ProcessActivities} or {@link KernelActivities}.
  *
- * <p>{@link #begin} returns a {@link Goal}, which yields the next step for each state, so the caller can suspend an
- * activity between any two steps. A goal yields only its own steps: if it needs a lock that a suspended activity holds,
- * it stops, and does not finish the other activity. {@link Goal#REACHED} is the goal without steps, and stands for
- * "does not apply here".
+ * <p>{@link #begin} returns a {@link Goal}: a function from the current state to the activity's next step. The caller
+ * asks for one step at a time, and so can suspend an activity between any two steps. If an activity needs a lock that a
+ * suspended activity holds, its goal just yields no more steps. {@link Goal#REACHED} is a goal without any steps, and
+ * is returned for an activity that is impossible in the current state.
  *
- * <p>A process maps half of its address space, called its <em>range</em>. The other half is the target of mremap. A
- * parameter named {@code m} is a state of the specification.
+ * <p>A process maps half of its address space, called its <em>range</em>. The other half stays free, so that mremap
+ * can move the range there. A {@link Machine}, usually named {@code m}, is a state of the specification.
  */
 final class Activities {
     /** The kinds of activity. The kinds up to {@link #PROTECT} are done by a process, and the rest by the kernel. */
@@ -67,8 +67,8 @@ final class Activities {
      * One activity on one page.
      *
      * @param mm the process that acts, or whose page the kernel works on
-     * @param page the page, counted backwards: 0 is the last page of the range. A folio's last page exposes more bugs
-     *     than its first, since faulty code tends to handle only the first
+     * @param page the page's index, counted backwards: 0 is the last page of the range. Tests prefer a folio's last
+     *     page, because faulty code tends to handle only the first page correctly
      */
     record Activity(Kind kind, MmId mm, int page) {
         Activity(Kind kind, MmId mm) {
@@ -93,7 +93,7 @@ final class Activities {
     /** The number of pages in the largest folio. */
     private final int folioPages;
 
-    /** The pages that a process has mapped: half of its addresses, so that mremap can move them. */
+    /** The number of pages in a process's range. */
     private final int rangePages;
 
     private final ProcessActivities processActivities;
@@ -106,13 +106,13 @@ final class Activities {
         this.kernelActivities = new KernelActivities(bounds);
     }
 
-    /** Gives direct access to a process's actions, for preparing the state in which activities begin. */
+    /** The activities of a process, for callers that set up a state directly, such as by mapping the range. */
     ProcessActivities ofProcess() {
         return processActivities;
     }
 
     /**
-     * Lists every kind of activity, for each process and each folio of its range. Some may turn out to have no step.
+     * Lists every kind of activity, for each process and each folio of its range. Some may be impossible in this state.
      */
     List<Activity> candidatesIn(Machine m) {
         List<Activity> activities = new ArrayList<>();
@@ -131,14 +131,14 @@ final class Activities {
         // An activity counts its page from the end of the range.
         int indexInRange = rangePages - 1 - activity.page();
         MmId mm = activity.mm();
-        // The range begins at the lowest mapped address.
+        // The range begins at the lowest mapped address. vmas() has an entry for each mapped page.
         Va start = m.alive(mm) ? m.mm(mm).vmas().first(vma -> true) : null;
         if (start == null) {
             return Goal.REACHED;
         }
-        boolean isPageMapped =
-                m.bounds().inRange(start, indexInRange + 1) && m.mm(mm).vmas().has(start.plus(indexInRange));
-        // If the page is not mapped (a move may have taken it away), use the first page of the range.
+        boolean isPageMapped = m.bounds().inRange(start, /* len= */ indexInRange + 1)
+                && m.mm(mm).vmas().has(start.plus(indexInRange));
+        // If the page is not mapped (mremap may have moved it away), use the first page of the range.
         Va va = isPageMapped ? start.plus(indexInRange) : start;
         if (!activity.kind().isOfProcess()) {
             return kernelActivities.begin(activity.kind(), m, mm, va);

@@ -21,24 +21,28 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A run of random whole {@link Activities}, such as a write, a swap-out or a migration, on a few pages. Random single
- * steps seldom take one page through swap-in, migration, a failed save of its tags and the reuse of its slot, in just
- * that order. Whole activities often do.
+ * A random test run that is made of whole {@link Activities}, such as a write, a swap-out or a migration, on a few
+ * pages. Some bugs need a long history of one page: say a swap-in, a migration, a failed save of its tags, and then the
+ * reuse of its slot. Random single steps seldom produce such a history, but whole activities often do.
  *
  * <p>One activity in four is suspended after a few steps, so that others race with it. In some runs, allocations fail
  * while tags are saved.
  */
 public final class ActivityRun {
-    private static final int ACTIVITIES = 48;
+    private static final int ACTIVITIES_PER_RUN = 48;
 
-    /** Reclaim and faults are what moves tags, so every run has them. */
+    /** Every run has reclaim and faults, since they move tags. SWAP_OUT is listed twice to be drawn twice as often. */
     private static final List<Kind> KINDS_IN_EVERY_RUN = List.of(Kind.SWAP_OUT, Kind.SWAP_OUT, Kind.READ, Kind.WRITE);
 
     private final LiveRun run;
     private final RandomNumbers random;
     private final Bounds bounds;
     private final Activities activities;
+
+    /** Takes the steps that finish unfinished calls. At the end of the run, it also reads back and frees all memory. */
     private final Cleanup cleanup;
+
+    /** The suspended activities. Each is a {@link Goal}, which yields the activity's next step on request. */
     private final List<Goal> suspended = new ArrayList<>();
 
     /**
@@ -50,7 +54,7 @@ public final class ActivityRun {
     /** The page that the last activity was about. */
     private int page;
 
-    /** How many out of four steps that save tags get an allocation failure, on average. */
+    /** The chance, in quarters, that a step which saves tags gets an allocation failure: 0 is never, 4 is always. */
     private final int failingSavesInFour;
 
     /** Prepares a run that has just begun, on one of the {@link #presets}. */
@@ -65,10 +69,11 @@ public final class ActivityRun {
     }
 
     /**
-     * The machines that apply to a design. A process maps two private pages, two shmem pages, or a folio of four pages.
+     * The machines for such runs that the design (the implementation under test) supports. On each, a process maps
+     * either two private pages, two shmem pages, or a folio of four pages.
      */
     public static List<Preset> presets(Design design) {
-        Bounds pages = new Bounds(
+        Bounds privatePages = new Bounds(
                 /* mms= */ 3,
                 /* vas= */ 4,
                 /* pages= */ 4,
@@ -77,32 +82,42 @@ public final class ActivityRun {
                 /* tags= */ 16,
                 /* data= */ 2,
                 Activities.SYNC_DEVICE);
-        Bounds async = pages.withProfile(Activities.ASYNC_DEVICE);
-        Bounds folio = pages.withPages(12).withSizes(2, 8, 8).withOrder(2);
+        Bounds asyncSwap = privatePages.withProfile(Activities.ASYNC_DEVICE);
+        Bounds largeFolio = privatePages
+                .withPages(12)
+                .withSizes(/* newMms= */ 2, /* newVas= */ 8, /* newSlots= */ 8)
+                .withOrder(2);
+        // "Offsets" are the pages of the shmem file.
+        Bounds shmemPages = privatePages.withOffsets(2);
         // The first machine is listed twice, to get twice as many runs. skipReason() is null if the design supports a
         // machine.
-        return Stream.of(pages, pages, async, pages.withOffsets(2), folio)
+        return Stream.of(privatePages, privatePages, asyncSwap, shmemPages, largeFolio)
                 .filter(bounds -> design.skipReason(bounds) == null)
-                .map(bounds -> DesignPresets.withProfileOfDesign(
-                        new Preset("whole-calls", "histories of whole calls", bounds, Preset.MORE, Set.of()), design))
+                .map(ActivityRun::presetWithAllOperations)
+                .map(preset -> DesignPresets.withProfileOfDesign(preset, design))
                 .toList();
+    }
+
+    private static Preset presetWithAllOperations(Bounds bounds) {
+        return new Preset("whole-calls", "histories of whole calls", bounds, Preset.MORE, /* frozen= */ Set.of());
     }
 
     /** Takes all steps, with the cleanup. */
     public void run() {
         RandomRaces.enableIn(run, random);
-        MmId first = MmId.of(0);
+        MmId firstProcess = MmId.of(0);
         // Some runs start without tags, so that mprotect enables them for single pages. That matters most in a large
         // folio.
         boolean startsUntagged = random.oneIn(bounds.order() > 0 ? 2 : 8);
-        run.take(activities.ofProcess().mmap(first, /* mte= */ !startsUntagged));
+        run.take(activities.ofProcess().mmap(firstProcess, /* mte= */ !startsUntagged));
+        // A process maps half of its address space. Write and tag a random subset of those pages.
         for (Va va : bounds.vaIds().subList(0, bounds.vas() / 2)) {
             if (random.nextBoolean()) {
-                run.takeStepsOf(activities.ofProcess().write(first, va));
-                run.takeStepsOf(activities.ofProcess().enableTags(first, va));
+                run.takeStepsOf(activities.ofProcess().write(firstProcess, va));
+                run.takeStepsOf(activities.ofProcess().enableTags(firstProcess, va));
             }
         }
-        for (int i = 0; i < ACTIVITIES && !run.isOver(); i++) {
+        for (int i = 0; i < ACTIVITIES_PER_RUN && !run.isOver(); i++) {
             if (!suspended.isEmpty() && random.oneIn(3)) {
                 resume();
             } else {
@@ -137,14 +152,15 @@ public final class ActivityRun {
     }
 
     /**
-     * Resumes one suspended activity, or ends all calls in progress. A reclaim that is ended leaves its folio in the
-     * swap cache.
+     * Either resumes one suspended activity, or ends all calls in progress. If the latter ends a reclaim, the folio
+     * stays in the swap cache.
      */
     private void resume() {
         if (random.nextBoolean()) {
             finishAll();
         } else {
-            takeStepsUpTo(suspended.remove(random.nextInt(suspended.size())), Activities.MAX_ACTIVITY_STEPS);
+            Goal resumed = suspended.remove(random.nextInt(suspended.size()));
+            takeStepsUpTo(resumed, Activities.MAX_ACTIVITY_STEPS);
         }
     }
 
@@ -166,7 +182,7 @@ public final class ActivityRun {
             }
             boolean succeeded = run.take(maybeFailSave(op));
             if (!succeeded) {
-                // The kernel undoes a call that has failed.
+                // End the failed call as the kernel would, and all other calls in progress with it.
                 finishAll();
                 return false;
             }
@@ -179,12 +195,12 @@ public final class ActivityRun {
         if (!(op instanceof SavesTags save) || random.nextInt(4) >= failingSavesInFour) {
             return op;
         }
-        // Under refinement a design may allocate differently from the reference, so any of its allocations may be
-        // failed.
-        boolean failsAnyAllocation = run.twin().comparison().permitsDesignChoices() && random.nextBoolean();
-        Op failing = save.withTagalloc(
-                failsAnyAllocation ? RandomGoals.randomAllocationFailure(bounds, random) : Op.Alloc.FAILS);
-        boolean isEnabled = failing.guard(run.machine()) == null;
-        return isEnabled && run.allows(failing) ? failing : op;
+        // Some test modes let the design allocate in its own way. Then the failure may hit a random one of the step's
+        // allocations.
+        boolean failsRandomAllocation = run.twin().comparison().permitsDesignChoices() && random.nextBoolean();
+        Op.Alloc failure = failsRandomAllocation ? RandomGoals.randomAllocationFailure(bounds, random) : Op.Alloc.FAILS;
+        Op failingStep = save.withTagalloc(failure);
+        boolean specificationAccepts = failingStep.guard(run.machine()) == null;
+        return specificationAccepts && run.allows(failingStep) ? failingStep : op;
     }
 }

@@ -31,11 +31,12 @@ import java.util.stream.Stream;
 
 /**
  * A run that looks for races between the kernel and the hardware's updates of the dirty and access bits. It maps a
- * folio of two contpte blocks, makes its PTEs clean and old, and makes some fixed calls on it. For each step, a
- * {@link RaceSweep} tries a hardware access at every PTE write. Random races would seldom find these bugs, because the
- * race may need one particular access to one PTE out of 16.
+ * folio of two contpte blocks, makes its PTEs clean and old, and makes some fixed calls on it, such as mprotect. At
+ * every PTE write of these calls, a {@link RaceSweep} tries a racing hardware access. Randomly placed races would
+ * seldom find such a bug, because it may need one particular access to one PTE out of 16.
  *
- * @param calls the first step of each call; the run finishes a call before it begins the next
+ * @param preset the size of the machine, and the operations that are allowed
+ * @param calls the first step of each call. The run adds the remaining steps of a call before it begins the next
  */
 public record CleanFolioRun(Preset preset, List<Op> calls) {
     private static final MmId MM = MmId.of(0);
@@ -45,17 +46,19 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
     private static final int PTES_PER_REAL_BLOCK = 16;
 
     /**
-     * The runs for each given CPU whose hardware sets the dirty bit. Blocks of 2 PTEs come first. Blocks of 16 cost
-     * more, so they run only at the lowest and the highest break-before-make (BBM) level.
+     * Lists the runs for each given CPU whose hardware sets the dirty bit. The runs with blocks of 2 PTEs come first.
+     * Blocks of 16 cost more, so they are used only on CPUs with the lowest or the highest level of support for
+     * break-before-make (Arm's FEAT_BBM).
      */
     public static List<CleanFolioRun> all(List<Cpu> cpus) {
         List<CleanFolioRun> runs = new ArrayList<>();
         for (int ptesPerBlock : List.of(2, PTES_PER_REAL_BLOCK)) {
             for (Cpu cpu : cpus) {
                 boolean isLowestOrHighestLevel = cpu.bbmLevel() == 0 || cpu.bbmLevel() == Cpu.BBM_WITHOUT_ABORTS;
-                if (cpu.managesDirty() && (ptesPerBlock < PTES_PER_REAL_BLOCK || isLowestOrHighestLevel)) {
+                boolean isWorthTheCost = ptesPerBlock < PTES_PER_REAL_BLOCK || isLowestOrHighestLevel;
+                if (cpu.managesDirty() && isWorthTheCost) {
                     Preset preset = preset(ptesPerBlock).on(cpu);
-                    calls(ptesPerBlock).forEach(calls -> runs.add(new CleanFolioRun(preset, calls)));
+                    callsOfEachRun(ptesPerBlock).forEach(calls -> runs.add(new CleanFolioRun(preset, calls)));
                 }
             }
         }
@@ -67,6 +70,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         return Integer.numberOfTrailingZeros(2 * ptesPerBlock);
     }
 
+    /** A machine with room for two folios. One more virtual page lets mremap move the folio to an unaligned address. */
     private static Preset preset(int ptesPerBlock) {
         Bounds bounds = new Bounds(
                         /* mms= */ 2,
@@ -79,14 +83,15 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                         Profile.DEFAULT)
                 .withOrder(folioOrder(ptesPerBlock))
                 .withCont(ptesPerBlock);
-        return new Preset("clean-folio", "races with a clean folio", bounds, Preset.MORE, Set.of());
+        // Allow all operations: Preset.MORE adds the optional ones, and none is frozen (disabled).
+        return new Preset("clean-folio", "races with a clean folio", bounds, Preset.MORE, /* frozen= */ Set.of());
     }
 
     /**
-     * The calls of each run. They apply the kernel's PTE helpers to a single PTE, to whole blocks, and to a range with
-     * a partial block at each end.
+     * One list of calls for each run. Together they apply the kernel's PTE helpers to a single PTE, to whole blocks,
+     * and to a range with a partial block at each end.
      */
-    private static List<List<Op>> calls(int ptesPerBlock) {
+    private static List<List<Op>> callsOfEachRun(int ptesPerBlock) {
         int pages = 2 * ptesPerBlock;
         Va second = Va.of(1);
         Va last = Va.of(pages - 1);
@@ -95,8 +100,8 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         Op keepLastFromChild = new MadviseFork(MM, last, /* len= */ 1, ForkAdvice.DONTFORK);
         return List.of(
                 // mprotect of one PTE, of both blocks, and of all but the outermost PTEs.
-                protectAndRestore(START, 1),
-                protectAndRestore(last, 1),
+                protectAndRestore(START, /* pages= */ 1),
+                protectAndRestore(last, /* pages= */ 1),
                 protectAndRestore(START, pages),
                 protectAndRestore(second, pages - 2),
                 // mremap to an address that is not aligned to a block.
@@ -104,26 +109,32 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                 // fork of the whole folio, and of all but its outermost pages.
                 List.of(fork),
                 List.of(keepFirstFromChild, keepLastFromChild, fork),
+                // mprotect of a folio that is partly shared with a child.
                 protectPartlyShared(last, pages),
-                // Reclaim or madvise clears the access flags, in most runs after a device (Smmu) or a CPU has set one.
+                // Reclaim (Age.Reference) or MADV_COLD (Age.Cold) clears the access flags. In three of the four runs, a
+                // device (Smmu.Touch) or a CPU (Age.Touch) first sets the flag of the second page.
                 List.of(new Age.Reference(MM, START)),
                 List.of(new Smmu.Touch(MM, second), new Age.Reference(MM, START)),
                 List.of(new Age.Touch(MM, second), new Age.Cold(MM, START, /* races= */ false)),
-                List.of(new Munmap(MM, START, 1), new Smmu.Touch(MM, second), new Age.Reference(MM, second)),
+                List.of(
+                        new Munmap(MM, START, /* len= */ 1),
+                        new Smmu.Touch(MM, second),
+                        new Age.Reference(MM, second)),
                 // The whole folio is discarded, or replaced by another.
                 List.of(new Batch.Discard(MM, START, /* busy= */ false)),
                 List.of(new ReplaceFolio(MM, START, folioOrder(ptesPerBlock), Pfn.of(pages))));
     }
 
     /**
-     * Shares all pages but one with a child, and then protects and restores them. Only the exclusive page may become
-     * writable again, so mprotect has to commit one batch of PTEs in several parts.
+     * Shares all pages except {@code exclusive} with a child, and then makes the folio read-only and writable again.
+     * The shared pages are copy-on-write, so only the PTE of {@code exclusive} may become writable. mprotect therefore
+     * has to commit one batch of PTEs in several parts.
      */
     private static List<Op> protectPartlyShared(Va exclusive, int pages) {
         List<Op> calls = new ArrayList<>(List.of(
-                new MadviseFork(MM, exclusive, 1, ForkAdvice.DONTFORK),
+                new MadviseFork(MM, exclusive, /* len= */ 1, ForkAdvice.DONTFORK),
                 new Fork(MM, MmId.of(1)),
-                new MadviseFork(MM, exclusive, 1, ForkAdvice.DOFORK)));
+                new MadviseFork(MM, exclusive, /* len= */ 1, ForkAdvice.DOFORK)));
         calls.addAll(protectAndRestore(START, pages));
         return calls;
     }
@@ -134,7 +145,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                 .toList();
     }
 
-    /** Takes all steps, with the cleanup. */
+    /** Takes all steps of this run. The last steps are the cleanup, which reads back and frees all memory. */
     public void run(LiveRun run, RaceSweep sweep, RandomNumbers random) {
         int order = preset.bounds().order();
         run.take(new Mmap(MM, START, 1 << order, Prot.RW, /* mte= */ false));
@@ -142,9 +153,9 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         // MADV_FREE makes the PTEs clean and old.
         run.take(new Batch.Free(MM, START));
         Cleanup cleanup = new Cleanup(run, new RandomGoals(preset, run::allows, random));
-        // Before each step, the sweep tries all races. If one makes the design fail, the run takes the step with that
-        // race.
-        run.withRaces((op, before) -> sweep.withFailingRace(run.ops(), before, op));
+        // Before each step, the sweep tries all races. If it finds a race under which the implementation fails, the run
+        // takes the step with that race, and so fails too.
+        run.withRaces((op, stateBefore) -> sweep.withFailingRace(run.ops(), stateBefore, op));
         for (Op call : calls) {
             run.takeIfEnabled(call);
             // Continue the call with a step that handles a whole batch of PTEs, if one applies.
@@ -152,6 +163,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                     .forEach(run::takeIfEnabled);
             cleanup.finishCalls();
         }
+        // The cleanup gets random races instead of the sweep.
         RandomRaces.enableIn(run, random);
         cleanup.append();
     }

@@ -11,21 +11,27 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * The {@link StressSize}s whose machine is very large in one way, such as its number of processes or of swap slots.
- * Being large in several ways would be too slow. The counts lie just above a power of two, where tables and fields
- * overflow. A machine with "history" in its name is small, but is run for many steps.
+ * Lists extreme machines for <em>stress runs</em>, which are long random tests that fill and drain memory. Each machine
+ * is very large in one way, such as its number of processes or of swap slots. Being large in several ways would be too
+ * slow. Most large counts lie a little above a power of two, where tables and fields overflow. A machine with "history"
+ * in its name is small, but is run for many steps.
  */
 final class ExtremeStressSizes {
     private ExtremeStressSizes() {}
 
     /**
-     * Lists the sizes. {@code withPages} sets the number of frames, {@code withOrder} the largest folio order, and
-     * {@code withCont} the number of PTEs in a contpte block.
+     * Lists the sizes. Each has a name, a machine, the number of {@code pages} that the run fills, and the number of
+     * {@code steps} to aim for.
+     *
+     * <p>A machine has {@code mms} processes with {@code vas} virtual pages each, and {@code slots} swap slots.
+     * {@code withPages} sets its number of page frames, {@code withOrder} its largest folio order, and {@code withCont}
+     * the number of PTEs in a contpte block.
      *
      * @param scale 1 or 2; multiplies some of the counts
      */
     static List<StressSize> generate(RandomNumbers random, int scale) {
         Bounds base = minimalMachine(/* slotCache= */ random.oneIn(3), /* async= */ random.oneIn(3));
+        // Page table code never looks at tags, so these machines need only a few tags (granules) in each page.
         Bounds contpte = base.withGranules(FEW_GRANULES);
         return List.of(
                 newSize(
@@ -77,6 +83,8 @@ final class ExtremeStressSizes {
                                 .withCont(128),
                         /* pages= */ 256,
                         /* steps= */ 100),
+                // The remaining machines keep their tags in ordinary RAM, which is reserved on demand. That tag storage
+                // consists of `blocks` blocks of `blockPages` pages each.
                 newSize(
                         "full-tag-blocks",
                         withTagStorage(
@@ -108,6 +116,7 @@ final class ExtremeStressSizes {
                         /* steps= */ 100));
     }
 
+    /** The first frame of the data pages whose tags the tag storage holds. */
     private static int randomRegionStart(RandomNumbers random) {
         return random.pick(REGION_STARTS);
     }

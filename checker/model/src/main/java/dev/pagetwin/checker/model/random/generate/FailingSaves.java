@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A run that makes each allocation fail in turn while the design saves a folio's tags for swap-out, as SQLite's
- * out-of-memory tests do. It tries every combination of:
+ * A test run that makes each allocation fail in turn while a folio's tags are saved for swap-out, as SQLite's
+ * out-of-memory tests do. The <em>design</em> is the implementation under test. The run tries every combination of:
  *
  * <ul>
  *   <li>which of the folio's pages have tags;
@@ -29,14 +29,16 @@ import java.util.stream.Stream;
  * </ul>
  *
  * <p>Each case starts from an empty machine, and frees everything at its end.
+ *
+ * @param preset the size of the machine, and the operations that are allowed
  */
 record FailingSaves(Preset preset) implements ExhaustiveRun {
     private static final MmId MM = MmId.of(0);
     private static final Va START = Va.of(0);
 
     /**
-     * The limit on allocations to fail, for each page. A save that allocates more often does so in a loop, and further
-     * rounds of that loop would test nothing new.
+     * At most this many allocations for each page of the folio are made to fail. A save that allocates more often does
+     * so in a loop, and further rounds of that loop would test nothing new.
      */
     private static final int MAX_ALLOCATIONS_PER_PAGE = 8;
 
@@ -44,7 +46,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
      * The runs that apply to a design: one for a private page, one for a shmem page, and one for a folio of four pages.
      */
     static List<FailingSaves> all(Design design) {
-        Bounds page = new Bounds(
+        Bounds privatePage = new Bounds(
                 /* mms= */ 1,
                 /* vas= */ 2,
                 /* pages= */ 2,
@@ -53,16 +55,22 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
                 /* tags= */ 16,
                 /* data= */ 2,
                 Activities.SYNC_DEVICE);
-        return Stream.of(
-                        page,
-                        page.withOffsets(1),
-                        page.withPages(8).withSizes(1, 8, 8).withOrder(2))
+        // "Offsets" are the pages of the shmem file.
+        Bounds shmemPage = privatePage.withOffsets(1);
+        Bounds largeFolio = privatePage
+                .withPages(8)
+                .withSizes(/* newMms= */ 1, /* newVas= */ 8, /* newSlots= */ 8)
+                .withOrder(2);
+        // skipReason() is null if the design supports a machine. Each preset allows all operations, and gets the
+        // design's own settings (its "profile") for when tags are saved and zeroed.
+        return Stream.of(privatePage, shmemPage, largeFolio)
                 .filter(bounds -> design.skipReason(bounds) == null)
                 .map(bounds -> new Preset("failing-saves", "each allocation of a save", bounds, Preset.MORE, Set.of()))
                 .map(preset -> new FailingSaves(DesignPresets.withProfileOfDesign(preset, design)))
                 .toList();
     }
 
+    /** The number of pages in the folio. */
     private int pages() {
         return 1 << preset.bounds().order();
     }
@@ -70,27 +78,29 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
     @Override
     public int expectedSteps() {
         // About 100 steps for each subset of tagged pages.
-        return 100 << pages();
+        return 100 * (1 << pages());
     }
 
     @Override
     public void run(LiveRun run) {
         int subsetsOfPages = 1 << pages();
         for (int taggedPageMask = 1; taggedPageMask < subsetsOfPages; taggedPageMask++) {
-            // A design that must match the reference exactly allocates once for each tagged page.
-            int maxAllocations = run.twin().comparison().permitsDesignChoices()
-                    ? MAX_ALLOCATIONS_PER_PAGE * pages()
-                    : Integer.bitCount(taggedPageMask);
+            // Some test modes let the design allocate in its own way. Under the others it must allocate as pagetwin's
+            // reference implementation does: once for each tagged page.
+            boolean allocatesInOwnWay = run.twin().comparison().permitsDesignChoices();
+            int maxAllocations =
+                    allocatesInOwnWay ? MAX_ALLOCATIONS_PER_PAGE * pages() : Integer.bitCount(taggedPageMask);
             failEachAllocation(run, taggedPageMask, /* savedBefore= */ false, maxAllocations);
             failEachAllocation(run, taggedPageMask, /* savedBefore= */ true, maxAllocations);
         }
     }
 
-    /** @param taggedPageMask a bit for each page of the folio */
+    /** @param taggedPageMask bit i is set if page i of the folio has tags */
     private void failEachAllocation(LiveRun run, int taggedPageMask, boolean savedBefore, int maxAllocations) {
         for (int nth = 1; nth <= maxAllocations; nth++) {
+            // Fail the nth allocation and all later ones.
             int allocations = runCase(run, taggedPageMask, savedBefore, Op.Alloc.failsFrom(nth));
-            // The save has not reached the nth allocation, so every allocation has had its turn.
+            // If the save needed fewer than n allocations, earlier rounds have already failed each of them.
             if (allocations < nth) {
                 return;
             }
@@ -107,12 +117,13 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
      * one save has tried, or 0 if the run cannot go on.
      */
     private int runCase(LiveRun run, int taggedPageMask, boolean savedBefore, Op.Alloc failing) {
+        // Stop if the previous case has failed, or has left calls, pages or slots behind.
         if (run.isOver() || !Cleanup.leftOver(run.machine()).isEmpty()) {
             return 0;
         }
         Activities activities = new Activities(preset.bounds());
         Cleanup cleanup = Cleanup.of(run);
-        // To save time, the states are compared after every step only during the swap-out.
+        // Comparing the design's whole state with the specification's is slow. Do that only during the swap-out.
         run.compareEvery(Integer.MAX_VALUE);
         run.takeIfEnabled(activities.ofProcess().mmap(MM, /* mte= */ false));
         run.takeStepsOf(activities.ofProcess().write(MM, START));
@@ -122,8 +133,10 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
             storeTags(run, activities, taggedPageMask);
         }
         run.compareEvery(1);
-        int allocations = swapOut(run, activities.begin(new Activity(Kind.SWAP_OUT, MM), run.machine()), failing);
+        Goal reclaim = activities.begin(new Activity(Kind.SWAP_OUT, MM), run.machine());
+        int allocations = swapOut(run, reclaim, failing);
         run.compareEvery(Integer.MAX_VALUE);
+        // Read back and free all memory, but keep the process alive for the next case.
         cleanup.appendKeeping(MM);
         return allocations;
     }
@@ -139,7 +152,8 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
     }
 
     /**
-     * Takes reclaim's steps, with the failure injected into each save. Returns the most allocations that a save tried.
+     * Takes the steps that {@code reclaim} yields, and injects the failure into each step that saves tags. Returns the
+     * most allocations that such a step has tried.
      */
     private static int swapOut(LiveRun run, Goal reclaim, Op.Alloc failing) {
         int allocations = 0;

@@ -36,12 +36,16 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Identifies rejections that depend only on an operation's first argument, an address space or a page. Once all of
- * those are rejected, the generator can stop sampling that kind of operation. {@code FirstArgumentRejectionsTest}
- * checks against all operations that this skips no valid one.
+ * Speeds up the search for a random step that the specification accepts. A <em>step</em> is an operation, such as mmap,
+ * with its arguments. A {@link Rejection} is the reason why the specification does not accept a step.
+ *
+ * <p>Some reasons depend only on the step's first argument, which is an address space or a page. For example, if one
+ * mmap is rejected with {@code NO_SUCH_MM}, so is every other mmap in that address space. {@link OpTable} can then skip
+ * all those steps. This class lists such reasons. {@code FirstArgumentRejectionsTest} checks for all operations that no
+ * valid step is skipped.
  */
 final class FirstArgumentRejections {
-    /** The number of address spaces or pages that fit in the bitmap. */
+    /** {@link OpTable} marks each rejected first argument by a bit in a long, so it can track this many values. */
     static final int MAX_VALUES = Long.SIZE;
 
     private static final Set<Rejection> NONE = EnumSet.noneOf(Rejection.class);
@@ -71,9 +75,13 @@ final class FirstArgumentRejections {
     private FirstArgumentRejections() {}
 
     /**
-     * The rejections of this operation that apply to all of its kind on the same address space or page. A folio split
-     * to order 0 may succeed where a split to a higher order is rejected, and a fault may map one page where it
-     * cannot map a large folio.
+     * The reasons that, if they reject this step, also reject every step of the same operation with the same first
+     * argument. This is {@link #forKind}, except for two cases where a simpler step may still succeed:
+     *
+     * <ul>
+     *   <li>If an uneven split or a split into large folios is rejected, a split into single pages may succeed.
+     *   <li>If a fault cannot map a large folio, it may still map one page.
+     * </ul>
      */
     static Set<Rejection> forStep(OpKind kind, Op op) {
         boolean largeSplit = op instanceof Split split && (split.into() > 0 || split.uneven());
@@ -81,12 +89,12 @@ final class FirstArgumentRejections {
         return largeSplit || largeSwapIn ? NONE : forKind(kind);
     }
 
-    /** The reasons that can depend on the first argument alone for this kind of operation. */
+    /** The reasons that normally depend only on the first argument of this operation. */
     static Set<Rejection> forKind(OpKind kind) {
-        Class<?> first = kind.args().isEmpty() ? null : kind.args().get(0).type();
-        if (first == MmId.class) {
+        Class<?> firstType = kind.args().isEmpty() ? null : kind.args().get(0).type();
+        if (firstType == MmId.class) {
             return OF_MM;
         }
-        return first == Pfn.class ? OF_PAGE : NONE;
+        return firstType == Pfn.class ? OF_PAGE : NONE;
     }
 }

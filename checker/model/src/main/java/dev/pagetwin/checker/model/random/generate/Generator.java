@@ -18,11 +18,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Draws the steps of random runs in one preset (a machine size with a set of allowed operations). Each step is drawn
- * for the current state of the specification. An <em>operation</em> is a kind of step, such as mmap, and a
- * <em>step</em> is an operation with its arguments. A run depends only on its seed and on those states. Thread-safe.
+ * for the current state of the specification, a {@link Machine}. An <em>operation</em> ({@link OpKind}) is a kind of
+ * step, such as mmap. A <em>step</em> ({@link Op}) is an operation with its arguments. A run depends only on its seed
+ * and on the states. Thread-safe.
  *
- * <p>Each run first draws its own configuration, as in swarm testing: which operations are off, how soon calls finish,
- * and how often allocations fail. Each step then comes from one of three sources:
+ * <p>Each run first draws its own configuration, as in swarm testing: which operations are off, how soon system calls
+ * finish, and how often allocations fail. Each step then comes from one of three sources:
  *
  * <ol>
  *   <li>The current goal. Independent steps seldom carry a page through swap and back, so a run now and then picks one
@@ -36,8 +37,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class Generator {
     /**
-     * The number of random steps that are <em>probed</em> before each real step. A probe checks that the implementation
-     * rejects a step if the specification does. It does not change the state.
+     * In a run that tests rejections, this many random steps are <em>probed</em> before each real step. A probe checks
+     * that the implementation rejects a step if the specification does. It does not change the state.
      */
     private static final int PROBES_PER_STEP = 16;
 
@@ -50,7 +51,7 @@ public final class Generator {
     /** In a run that tests rejections, one in so many steps is a near miss. */
     private static final int NEAR_MISS_ONE_IN = 25;
 
-    /** A near miss is the most interesting of at most this many random steps. */
+    /** A near miss is the best of at most this many random steps: see {@link RandomRun#nearMiss}. */
     private static final int NEAR_MISS_SAMPLE = 32;
 
     private final Preset preset;
@@ -80,12 +81,12 @@ public final class Generator {
             }
             List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
             for (OpKind.Arg arg : kind.args()) {
-                List<@Nullable Object> enabled = domain.apply(arg);
-                // The set names each argument as the operation's name, a space, and the argument's name.
+                List<@Nullable Object> values = domain.apply(arg);
+                // The set has entries such as "mmap len".
                 if (!restricted.isEmpty() && restricted.contains(kind.name() + " " + arg.name())) {
-                    enabled.removeIf(value -> !preset.enables(kind, arg, value));
+                    values.removeIf(value -> !preset.enables(kind, arg, value));
                 }
-                valuesByArgument.add(enabled);
+                valuesByArgument.add(values);
             }
             boolean eachArgumentHasValue = !valuesByArgument.contains(List.of());
             if (eachArgumentHasValue) {
@@ -101,12 +102,12 @@ public final class Generator {
         return randomRun(seed, op -> true);
     }
 
-    /** Starts a run that avoids the operations that are not allowed. */
+    /** Starts a run that draws only steps which {@code allowed} accepts, as far as possible. */
     RandomRun randomRun(long seed, Predicate<Op> allowed) {
         return new RandomRun(RandomNumbers.of(seed), allowed);
     }
 
-    /** The steps of one run on the specification alone. */
+    /** Draws the steps of one run from the state {@code boot}, using only the specification and no implementation. */
     public List<Op> stepsOnSpecification(Machine boot, long seed) {
         RandomRun randomRun = randomRun(seed);
         List<Op> ops = new ArrayList<>();
@@ -155,9 +156,11 @@ public final class Generator {
             this.goals = new RandomGoals(preset, allowed.and(Generator.this::contains), random);
             // Two nested draws make short runs more likely than long ones.
             this.length = MIN_RUN_LENGTH + random.nextInt(1 + random.nextInt(MAX_RUN_LENGTH - MIN_RUN_LENGTH));
+            // One in so many draws may pick a step with an injected failure, such as a failed allocation.
             int failsOneIn = random.oneIn(4) ? 2 : 8;
+            // A run that favours races leaves calls unfinished for long, so that other steps interleave with them.
             boolean favoursRaces = random.oneIn(3);
-            // A run that favours races picks few goals, and so leaves more steps to the weights.
+            // Such a run picks few goals, so that more of its steps are drawn by weight.
             this.goalOneIn = favoursRaces ? 12 : random.pick(List.of(2, 4, 8));
             int[] weights = WeightedStepDraw.drawWeights(preset, tables, favoursRaces, random);
             this.weightedDraw = new WeightedStepDraw(tables, weights, failsOneIn, allowed, goals, random);
@@ -191,7 +194,8 @@ public final class Generator {
 
         /**
          * Draws the next step: from the current goal, or else perhaps from a new goal, or else by weight. If no enabled
-         * step is found, returns an arbitrary step of the preset. That step need not be an allowed one.
+         * step is found, returns an arbitrary step of the preset, even one that the run's {@code allowed} filter
+         * refuses.
          */
         public Op next(Machine m) {
             boolean followsGoal = goalStepsLeft > 0;
@@ -215,7 +219,10 @@ public final class Generator {
             return random.oneIn(NEAR_MISS_ONE_IN) ? nearMiss(m) : next(m);
         }
 
-        /** The step with the most interesting rejection in a small sample. */
+        /**
+         * Draws a few steps, and returns the one whose rejection is most worth testing. For example, a step that must
+         * wait for a lock ranks higher than a step of a process that does not exist.
+         */
         private Op nearMiss(Machine m) {
             Op best = arbitraryStep();
             for (int i = random.nextInt(NEAR_MISS_SAMPLE); i > 0; i--) {
@@ -234,8 +241,8 @@ public final class Generator {
         }
 
         /**
-         * Draws a step to probe, enabled or not. If no process is in a call, a step that continues a call would test
-         * little, so the kind of operation is then drawn a second time.
+         * Draws a step to probe, enabled or not. While no process is in a call, a step that continues a call is
+         * trivially rejected. To make such steps rarer, the operation is then drawn once more.
          */
         Op drawStepToProbe(boolean inCall) {
             OpTable table = random.pick(tables);

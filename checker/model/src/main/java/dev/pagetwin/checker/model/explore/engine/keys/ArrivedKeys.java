@@ -3,16 +3,17 @@ package dev.pagetwin.checker.model.explore.engine.keys;
 import java.util.BitSet;
 
 /**
- * The keys of the states that have arrived in one partition during one search level. {@code PartitionInbox} uses this
- * set to drop the states that arrive twice, and the states that an earlier level has visited. A <em>partition</em> is a
- * share of all states, chosen by the hash of their keys.
+ * A set that finds the duplicates among the new states of a breadth-first search. It holds a <em>key</em> for each
+ * state: one or two longs that identify the state. The search divides the states into <em>partitions</em> by hash, and
+ * each partition uses one such set for each level (depth). {@code PartitionInbox} adds the keys as the states arrive.
+ * It drops the states that arrive twice, and the states that an earlier level has visited.
  *
- * <p>The set is an open-addressing hash table with linear probing. A key is one or two longs, and is passed as an array
- * and an offset. Each key gets an <em>arrival number</em>: 0 for the first one added, 1 for the next, and so on.
+ * <p>The set is an open-addressing hash table with linear probing. A key is passed as an array and an offset. Each key
+ * gets an <em>arrival number</em>: 0 for the first one added, 1 for the next, and so on.
  *
- * <p>The keys of earlier levels are not kept in a table, but in {@link SortedRuns}: plain arrays of keys, sorted by
- * hash. A key's slot here is its hash scaled to the capacity, so this table is almost sorted by hash too. Looking up a
- * whole run, or turning the table into a run, is therefore one sequential pass over memory.
+ * <p>The keys of earlier levels are kept in <em>runs</em>: plain arrays of keys, sorted by hash (see
+ * {@link SortedRuns}). In this table, a higher hash selects a higher slot, so the table is almost sorted by hash too.
+ * Looking up all keys of a run, or turning the table into a run, is therefore one sequential pass over memory.
  */
 public final class ArrivedKeys {
     private static final int MIN_CAPACITY = 64;
@@ -32,7 +33,7 @@ public final class ArrivedKeys {
     private long[] slots;
 
     /** For each slot, the arrival number of its key plus 1, or 0 if the slot is free. */
-    private int[] arrivalNumbers;
+    private int[] arrivalNumbersPlusOne;
 
     private int size;
 
@@ -44,7 +45,7 @@ public final class ArrivedKeys {
         // Round up to the next higher power of two.
         this.capacity = Math.max(MIN_CAPACITY, Integer.highestOneBit(Math.min(expected, MAX_EXPECTED)) << 1);
         this.slots = new long[capacity * keyWords];
-        this.arrivalNumbers = new int[capacity];
+        this.arrivalNumbersPlusOne = new int[capacity];
     }
 
     public int size() {
@@ -57,8 +58,9 @@ public final class ArrivedKeys {
         if (isOccupied(slot)) {
             return false;
         }
+        int arrivalNumber = size;
         size++;
-        put(slot, keys, offset, /* number= */ size);
+        put(slot, keys, offset, arrivalNumber + 1);
         boolean isOverHalfFull = 2L * size > capacity;
         if (isOverHalfFull) {
             grow();
@@ -67,17 +69,18 @@ public final class ArrivedKeys {
     }
 
     /**
-     * Whether the slot is occupied. A non-zero key proves that. Zero is a valid key too, so for that key the arrival
-     * number decides.
+     * Whether the slot is occupied. A free slot holds the key zero, but zero is also a valid key. So for that key, the
+     * slot's arrival number decides.
      */
     private boolean isOccupied(int slot) {
         boolean hasNonZeroKey = keyWords == 1 ? slots[slot] != 0 : (slots[2 * slot] | slots[2 * slot + 1]) != 0;
-        return hasNonZeroKey || arrivalNumbers[slot] != 0;
+        return hasNonZeroKey || arrivalNumbersPlusOne[slot] != 0;
     }
 
     /** The arrival number of the key at this offset, or -1. */
     private int arrivalNumberOf(long[] keys, int offset) {
-        return arrivalNumbers[findSlot(keys, offset, KeyHash.ofKeyAt(keys, offset, keyWords))] - 1;
+        int slot = findSlot(keys, offset, KeyHash.ofKeyAt(keys, offset, keyWords));
+        return arrivalNumbersPlusOne[slot] - 1;
     }
 
     /** The slot at which probing starts: the low 32 bits of the hash, scaled to the capacity. */
@@ -97,8 +100,8 @@ public final class ArrivedKeys {
         int max = capacity;
         int slot = homeSlot(hash, max);
         long occupant = table[slot];
-        // Zero is a valid key, so a slot is free only if its arrival number is zero too.
-        while (occupant != key && (occupant != 0 || arrivalNumbers[slot] != 0)) {
+        // Skip the slots that other keys occupy. The second half of the condition is isOccupied(slot), written out.
+        while (occupant != key && (occupant != 0 || arrivalNumbersPlusOne[slot] != 0)) {
             slot = slot + 1 == max ? 0 : slot + 1;
             occupant = table[slot];
         }
@@ -116,8 +119,8 @@ public final class ArrivedKeys {
         return slot;
     }
 
-    private void put(int slot, long[] keys, int offset, int number) {
-        arrivalNumbers[slot] = number;
+    private void put(int slot, long[] keys, int offset, int arrivalNumberPlusOne) {
+        arrivalNumbersPlusOne[slot] = arrivalNumberPlusOne;
         slots[slot * keyWords] = keys[offset];
         if (keyWords == 2) {
             slots[2 * slot + 1] = keys[offset + 1];
@@ -131,10 +134,10 @@ public final class ArrivedKeys {
             throw new IllegalStateException("a partition has too many states: use more shards");
         }
         long[] oldSlots = slots;
-        int[] oldNumbers = arrivalNumbers;
+        int[] oldNumbers = arrivalNumbersPlusOne;
         capacity = (int) wanted;
         slots = new long[capacity * keyWords];
-        arrivalNumbers = new int[capacity];
+        arrivalNumbersPlusOne = new int[capacity];
         for (int i = 0; i < oldNumbers.length; i++) {
             if (oldNumbers[i] != 0) {
                 int offset = i * keyWords;
@@ -144,7 +147,7 @@ public final class ArrivedKeys {
         }
     }
 
-    /** The arrival numbers of the keys found in any of the sorted runs. */
+    /** The arrival numbers of those keys of this table that also occur in one of the runs. */
     public BitSet arrivalsFoundIn(long[][] runs) {
         BitSet found = new BitSet(size);
         if (size == 0) {
@@ -171,8 +174,9 @@ public final class ArrivedKeys {
                 runSize = insertSorted(run, runSize, slot, duplicates);
             }
         }
-        // A key that wrapped around sits at the start of the table, but belongs at the end of the run.
-        for (int slot = 0; arrivalNumbers[slot] != 0; slot++) {
+        // A key that wrapped around has a high hash, and belongs at the end of the run. All such keys sit at the start
+        // of the table, before the first free slot.
+        for (int slot = 0; arrivalNumbersPlusOne[slot] != 0; slot++) {
             if (isWrapped(slot)) {
                 runSize = insertSorted(run, runSize, slot, duplicates);
             }
@@ -182,7 +186,7 @@ public final class ArrivedKeys {
 
     /** Whether probing for the key in this slot wrapped around the end of the table. */
     private boolean isWrapped(int slot) {
-        return arrivalNumbers[slot] != 0
+        return arrivalNumbersPlusOne[slot] != 0
                 && homeSlot(KeyHash.ofKeyAt(slots, slot * keyWords, keyWords), capacity) > slot;
     }
 
@@ -191,7 +195,7 @@ public final class ArrivedKeys {
      * insertion sort, which is cheap on almost sorted input. Returns the new number of keys in the run.
      */
     private int insertSorted(long[] run, int runSize, int slot, BitSet duplicates) {
-        if (arrivalNumbers[slot] == 0 || duplicates.get(arrivalNumbers[slot] - 1)) {
+        if (arrivalNumbersPlusOne[slot] == 0 || duplicates.get(arrivalNumbersPlusOne[slot] - 1)) {
             return runSize;
         }
         int index = runSize;

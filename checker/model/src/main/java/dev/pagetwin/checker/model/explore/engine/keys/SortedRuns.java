@@ -1,9 +1,10 @@
 package dev.pagetwin.checker.model.explore.engine.keys;
 
 /**
- * Stores the keys of the states that one partition has visited in earlier search levels. A hash table would need spare
- * room, so the keys are kept in <em>runs</em>: plain arrays of keys, sorted by {@link #compare}. Each level adds one
- * run, which {@link ArrivedKeys} produces. A key is {@code keyWords} longs, 1 or 2.
+ * Stores the states that a breadth-first search has visited, in as little memory as possible. A state is stored as its
+ * key, which is {@code keyWords} longs (1 or 2). A hash table would need spare room, so the keys are kept in
+ * <em>runs</em>: plain arrays of keys, sorted by {@link #compare}. Each level (depth) of the search adds one run, which
+ * {@link ArrivedKeys} produces.
  */
 public final class SortedRuns {
     private SortedRuns() {}
@@ -41,8 +42,9 @@ public final class SortedRuns {
     }
 
     /**
-     * Returns the runs with one more appended. While the last run is at most twice as long as the new one, the two are
-     * merged. The lengths thus fall geometrically, and the runs stay few.
+     * Returns the runs with one more appended. To keep the runs few, each must be more than twice as long as the next.
+     * The new run is merged with the run before it until that holds. For example, appending a run of 6 keys to runs of
+     * 100, 30 and 10 keys gives runs of 100 and 46 keys.
      */
     public static long[][] withRunAppended(long[][] runs, long[] newRun, int keyWords) {
         long[] last = newRun;
