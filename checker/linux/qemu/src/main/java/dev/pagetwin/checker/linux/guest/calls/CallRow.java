@@ -13,21 +13,23 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * One row of {@code calls.txt}, which says how the tools treat one type of call: how often the random generator draws
- * it, what the shrinker may replace it with, and how it is documented. A row has five columns:
+ * One row of {@code calls.txt}, which describes one type of call that a test program can make. A call is a system call
+ * or a memory access. The row says how often random programs make the call, what the shrinker may replace it with, and
+ * how it is documented. A row has five columns:
  *
  * <pre>
- * name | man page | weight | flags and options | meaning
+ * name    | man page            | weight | flags and options | meaning
+ * vm.read | process_vm_readv(2) | 10     | simpler=read      | reads one granule with process_vm_readv()
  * </pre>
  *
- * @param type the call in the specification, which defines its arguments and its effect
+ * @param type the type of call, which defines the arguments and the effect
  * @param manPage such as {@code madvise(2)}; empty if there is none
- * @param weight how often the call is drawn; slow calls are rare
- * @param family the name of a group of calls that work on the same state, or empty. Each random program stresses one
- *     family
- * @param nameInSignature the call's name in the signature by which equal failures are recognised. Calls with the same
- *     effect share a name, through the option {@code as=}
- * @param simpler the call that the shrinker tries in its place, or the call itself
+ * @param weight how often the generator of random programs draws the call, relative to other calls
+ * @param family the option {@code family=}, or empty. It names a group of related calls, such as {@code vma}. Each
+ *     random program favours one family
+ * @param nameInSignature the option {@code as=}, or else the call's name. A signature is a short description of a
+ *     failure, used to recognise duplicates. Calls with the same effect have the same name in it
+ * @param simpler the option {@code simpler=}: the call that the shrinker tries instead. By default, the call itself
  */
 public record CallRow(
         CallType type,
@@ -45,18 +47,18 @@ public record CallRow(
     private static final int MEANING_COLUMN = 4;
     private static final int COLUMNS = 5;
 
-    /** How search, shrinker and reproducer treat a call. */
+    /** Marks the calls that need special treatment when programs are generated, shrunk or compared. */
     public enum Flag {
         /**
-         * Every random program may draw the call. Other calls are turned off at random for each program (swarm
-         * testing).
+         * Every random program may draw the call. Without this flag, the call is turned off in a random share of the
+         * programs (swarm testing).
          */
         ALWAYS,
-        /** Only one program in eight may draw the call. */
+        /** At most one random program in eight may draw the call. */
         RARE,
-        /** Strategies seldom choose the call, and the shrinker drops it first. */
+        /** The call takes long. The search for bugs seldom chooses it, and the shrinker drops it first. */
         SLOW,
-        /** The call is so common that a baseline of known failures never lists it as a prerequisite of a failure. */
+        /** The call is so common that a failure's signature does not mention it. */
         ORDINARY,
         /** The call discards the state of its pages. */
         DESTRUCTIVE,
@@ -68,11 +70,14 @@ public record CallRow(
         SHARES,
 
         /**
-         * No failure is injected into the call, because it reads a counter, changes a setting for the executor, or
-         * allocates in a driver.
+         * No allocation failure is injected into the call. Such a call typically reads a counter, changes a setting of
+         * the test itself, or allocates in a driver.
          */
         NO_INJECTION,
-        /** No page state shows the call's effect, so the search remembers that it was made. */
+        /**
+         * The call's effect does not show in the state of any page. To tell the states before and after it apart, the
+         * search for bugs records that the call was made.
+         */
         UNOBSERVABLE,
         /**
          * The call works on all of the machine's memory. Its effect on the counters, and its cost, therefore vary with
@@ -80,36 +85,47 @@ public record CallRow(
          */
         MACHINE_WIDE,
         /**
-         * The pages that the call picks vary from boot to boot. So only its return value is compared with the unpatched
-         * kernel.
+         * The call affects different pages after each boot. So when a patched kernel is compared with the unpatched
+         * one, only the call's return value counts.
          */
         NOT_COMPARED
     }
 
-    /** A property of a program, on which a weight can depend. {@link #of} shows the setup argument behind each. */
+    /** A property of a test program, on which a call's weight can depend. */
     public enum Condition {
+        /** The program may make calls whose results the specification does not predict. */
         UNCHECKED,
+        /** The program's pages are hugetlb pages. */
         HUGETLB,
+        /** The program's memfd has {@code F_SEAL_SHRINK}. */
         SEALED,
+        /** A thread handles the program's userfaults. */
         HANDLER,
-        /** Write protection is asynchronous. */
+        /** Write protection with userfaultfd is asynchronous. */
         ASYNC,
+        /** The hugetlb pool is too small, or has only surplus pages. */
         POOL,
+        /** The program's file is on a disk, rather than a memfd. */
         DISK,
         /** The program's zram has a backing device. */
         BACKED,
         LARGE_FOLIOS,
+        /** The program's folios have the size of a PMD. */
         PMD,
-        /** The program maps the file. */
+        /** The program maps its file. */
         FILES,
         /** The program stores few different values, so that KSM can merge. */
         FEW_VALUES,
 
-        /** The program's processes have KVM guests. {@link #of} leaves this to its caller. */
+        /** The program's processes have KVM guests. {@link #of} never returns this condition: its caller adds it. */
         GUEST,
+        /** The program has a mapping of 4 GiB, which owns whole page tables. */
         WIDE;
 
-        /** Returns the conditions that hold in a program with this setup and these properties. */
+        /**
+         * Returns the conditions that hold in a program. {@code setup} is the program's first line, which holds its
+         * settings. The three booleans say whether {@link #FILES}, {@link #FEW_VALUES} and {@link #WIDE} hold.
+         */
         public static Set<Condition> of(Call setup, int pmdOrder, boolean files, boolean fewValues, boolean wide) {
             Set<Condition> conditions = EnumSet.noneOf(Condition.class);
             for (Condition condition : values()) {
@@ -126,7 +142,6 @@ public record CallRow(
                     case PMD -> setup.get(Arg.ORDER) == pmdOrder;
                     case FILES -> files;
                     case FEW_VALUES -> fewValues;
-
                     case WIDE -> wide;
                     case GUEST -> false;
                 };

@@ -16,17 +16,19 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The parsed resource {@code calls.txt}, which has one {@link CallRow} for each type of call. Indented lines below a
- * row say more about that call:
+ * Tells what pagetwin knows about each type of call (a system call or a memory access) that a test program can make.
+ *
+ * <p>The data comes from the resource {@code calls.txt}, which has one {@link CallRow} for each type of call. Indented
+ * lines below a row say more about that call. Each begins with a keyword:
  *
  * <ul>
- *   <li>{@code needs}: a kernel {@link Feature} without which the call cannot be made;
- *   <li>{@code probe}: a feature whose presence is detected, but that the call can do without;
- *   <li>{@code builds}: a way in which the search uses the call to reach new page states;
- *   <li>{@code after}: the calls that must precede it for it to succeed.
+ *   <li>{@code needs}: a kernel {@link Feature}, such as userfaultfd, without which the call cannot be made;
+ *   <li>{@code probe}: a feature without which the call can still be made, but may do nothing;
+ *   <li>{@code builds}: a {@link Builder}, which says how to apply the call to a folio;
+ *   <li>{@code after}: the calls that must come first, so that this call succeeds.
  * </ul>
  *
- * <p>The comment at the top of the file has the full format.
+ * <p>The comment at the top of {@code calls.txt} has the full format.
  */
 public final class CallTable {
     private static final CallTable TABLE = parse(Resource.text(CallTable.class, "calls.txt"));
@@ -37,21 +39,25 @@ public final class CallTable {
     private final List<Builder> builders = new ArrayList<>();
     private final Map<CallType, Program> preconditions = new EnumMap<>(CallType.class);
 
-    /** The pages of a folio that a call names. */
+    /** The part of a folio that a call is applied to. {@code HEAD}, {@code MIDDLE} and {@code TAIL} are one page. */
     public enum Part {
         WHOLE,
         HEAD,
         MIDDLE,
         TAIL,
-        /** The inner half, which is aligned to no block. */
+        /** The folio without its first and last quarter. */
         INNER,
-        /** A range of the folio's size, right after the place where it was first mapped. */
+        /** A range of the folio's size, right after the addresses at which the folio was first mapped. */
         NEXT,
-        /** The pages in the call's own arguments. */
+        /** The call keeps the pages that its own arguments name. */
         GIVEN
     }
 
-    /** A call with which the search builds states. The search chooses its process and pages. */
+    /**
+     * A call that the search for bugs uses to bring a folio into a new state. For example, the line
+     * {@code builds whole prot=ro} below {@code mprotect} makes the whole folio read-only. The search fills in the
+     * call's process and addresses.
+     */
     public record Builder(Call call, Part part) {}
 
     private CallTable() {}
@@ -96,7 +102,11 @@ public final class CallTable {
             case "needs" -> addNeed(type, columns(rest));
             case "probe" -> addFeature(columns(rest));
             case "builds" -> addBuilder(type, rest);
-            case "after" -> preconditions.put(type, Program.parse(rest.startsWith("setup") ? rest : "setup; " + rest));
+            case "after" -> {
+                // Every program begins with a "setup" line, which holds its settings. The file may omit that line.
+                String program = rest.startsWith("setup") ? rest : "setup; " + rest;
+                preconditions.put(type, Program.parse(program));
+            }
             default ->
                 throw new IllegalArgumentException("found " + keyword + ", expected needs, probe, builds or after");
         }
@@ -116,6 +126,7 @@ public final class CallTable {
     private void addFeature(List<String> columns) {
         if (columns.size() > 1) {
             String counter = columns.size() > 2 ? columns.get(2) : "";
+            // The predicate tells which argument values need the feature. Here the need depends on no argument.
             features.add(new Feature(columns.get(0), columns.get(1), counter, /* needed= */ use -> false));
         }
     }
@@ -148,8 +159,8 @@ public final class CallTable {
     }
 
     /**
-     * All features in the order in which they are detected: first the features that arguments need, then the features
-     * that calls need.
+     * All features, in the order in which they are detected. The features that only certain argument values need, such
+     * as {@code mte=yes}, come first. The features that {@code calls.txt} defines follow.
      */
     public static List<Feature> features() {
         return List.copyOf(TABLE.features);
@@ -160,7 +171,7 @@ public final class CallTable {
         return TABLE.callsByFeature.getOrDefault(feature.text(), Set.of()).contains(type);
     }
 
-    /** The program after which a call succeeds, if it needs more than an anonymous page. */
+    /** The program from a call's {@code after} line. Empty if a mapped anonymous page is all that the call needs. */
     static Optional<Program> precondition(CallType type) {
         return Optional.ofNullable(TABLE.preconditions.get(type));
     }

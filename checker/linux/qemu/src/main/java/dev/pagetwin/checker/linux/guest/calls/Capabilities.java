@@ -8,15 +8,20 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The features of a kernel.
+ * What a kernel under test can do: its page size, and the optional {@link Feature}s that it lacks. This decides which
+ * test programs can run on it.
+ *
+ * <p>A test program is a list of calls (system calls and memory accesses). Its first line, the <em>setup</em>, holds
+ * its settings, and is represented as a {@link Call} too.
  *
  * @param release as {@code uname -r} prints it
  * @param pageSize in bytes
  * @param missing the features that the kernel lacks, each with the reason
- * @param countsSlabs whether leaks of kmalloc objects, and so of saved tags, can be seen ({@code CONFIG_SLUB_DEBUG})
+ * @param countsSlabs whether the kernel counts slab objects exactly ({@code CONFIG_SLUB_DEBUG}). Only then can a leak
+ *     of saved tags be seen, since they are kmalloc objects
  */
 public record Capabilities(String release, int pageSize, Map<Feature, Reason> missing, boolean countsSlabs) {
-    private static final int MAX_DISK_FILE = 4 << 20;
+    private static final int MAX_DISK_FILE_BYTES = 4 << 20;
 
     /** Why a feature is missing. */
     public record Reason(String text, Cause cause) {
@@ -48,7 +53,7 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
         }
     }
 
-    /** A value of {@link Arg#SWAP} that works, if any does. */
+    /** The name of a swap device that this kernel supports. Falls back to "loop" without checking for support. */
     public String anySwapDevice() {
         if (has(Feature.ZRAM)) {
             return "zram";
@@ -63,7 +68,8 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
     /** The pages in a contpte block, which is the kernel's {@code CONT_PTES}. {@code pageSize} is in bytes. */
     public static int blockPages(int pageSize) {
         int pageShift = Integer.numberOfTrailingZeros(pageSize);
-        return ContpteRule.blockSize(pageShift, pageShift);
+        // The second argument selects the level of the page table: a PTE covers one page.
+        return ContpteRule.blockSize(pageShift, /* shift= */ pageShift);
     }
 
     /** The folio order of a contpte block. */
@@ -78,8 +84,8 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
     }
 
     /**
-     * Replaces the placeholders in a program: the folio orders {@code CONT} and {@code PMD}, and {@code HUGE} for the
-     * pages of a PMD.
+     * Replaces the placeholders in the text of a program with this kernel's numbers. {@code CONT} and {@code PMD} are
+     * folio orders, and {@code HUGE} is the number of pages in a PMD. With 4 KB pages, they are 4, 9 and 512.
      */
     public String resolve(String program) {
         return program.replace("CONT+1", "" + (contOrder() + 1))
@@ -88,9 +94,10 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
                 .replace("HUGE", "" + (1 << pmdOrder()));
     }
 
-    /** Whether all pages of a program's file fit on the guest's disk. */
+    /** Whether the file that a program maps fits on the guest's disk. Always true if that file is a memfd. */
     public boolean fitsDisk(Call setup) {
-        return !setup.has(Arg.FILE) || (long) setup.get(Arg.PAGES) * pageSize <= MAX_DISK_FILE;
+        boolean isOnDisk = setup.has(Arg.FILE);
+        return !isOnDisk || (long) setup.get(Arg.PAGES) * pageSize <= MAX_DISK_FILE_BYTES;
     }
 
     /** A missing feature that a call needs, or null. */
@@ -106,8 +113,8 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
 
     /** A missing feature that a program needs, or null. */
     public @Nullable Feature missingFeatureFor(Program program) {
-        // The setup is itself a call, whose arguments can need features.
-        Feature feature = missingFeatureFor(program.setup(), program.setup());
+        // The arguments of the setup can need features too, so it is checked like any other call.
+        Feature feature = missingFeatureFor(program.setup(), /* call= */ program.setup());
         for (Call call : program.calls()) {
             if (feature == null) {
                 feature = missingFeatureFor(program.setup(), call);

@@ -7,15 +7,21 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Something that not every kernel has, such as MTE or swap on zram. Calls that need a missing feature are not tested.
+ * Something that not every kernel has, such as MTE or swap on zram. If a kernel lacks a feature, the system calls that
+ * need the feature are not tested.
  *
- * <p>Whether a kernel has a feature is found by running a small program, the <em>probe</em>, and never inferred from
- * its version. This class lists the features that certain arguments of calls need, each with its name, its probe, and
- * the arguments that need it. The features that a call needs with any arguments are in {@link CallTable}.
+ * <p>To detect a feature, pagetwin runs a small test program, the feature's <em>probe</em>. It never relies on the
+ * kernel's version. A program is a list of calls, such as {@code setup swap=zram; mmap}. The first call, {@code setup},
+ * holds the program's settings.
  *
- * @param probe a program with the placeholders of {@link Capabilities#resolve}
- * @param counter the counter of {@code /proc/vmstat} that the probe must raise; may be empty
- * @param needed whether the arguments of a call need the feature
+ * <p>This class defines the features that only certain argument values need. For example, only calls with
+ * {@code mte=yes} need {@link #MTE}. If a call needs a feature whatever its arguments are, {@link CallTable} says so.
+ *
+ * @param text the feature's name, as the user sees it
+ * @param probe the text of the probe. It may contain {@code CONT} and {@code PMD}, which stand for the folio orders of
+ *     a contpte block and of a PMD, and {@code HUGE}, which stands for the number of pages in a PMD
+ * @param counter a counter in {@code /proc/vmstat} that the probe must raise; empty if the probe only has to succeed
+ * @param needed tells whether the arguments of a call need the feature
  */
 public record Feature(String text, String probe, String counter, Predicate<Use> needed) implements Comparable<Feature> {
     public static final Feature ZRAM =
@@ -37,20 +43,20 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
     public static final Feature MEMCG = of("memory cgroups", "setup limit=64; reclaim", whenSet(Arg.LIMIT));
     public static final Feature FAIL_NTH = of("allocation failures", "munmap fail-nth=1", whenSet(Arg.FAIL_NTH));
     public static final Feature ZSWAP = of("zswap", "zswap zswap=yes", whenSet(Arg.ZSWAP));
-    /** A second CPU depends on QEMU, and has no probe. */
+    /** Has no probe, because it depends on QEMU whether a guest can have a second CPU. */
     public static final Feature TWO_CPUS = of("races on two CPUs", "", whenSet(Arg.CPUS));
 
     /**
-     * Hibernation and gigantic pages need a guest with other RAM. So they have no probe, and are detected from files
-     * that the kernel provides.
+     * Hibernation and {@link #GIGANTIC} pages need a guest with more RAM than usual. So they have no probe, and are
+     * detected from files that the kernel provides.
      */
     public static final Feature HIBERNATION = of("hibernation", "", whenOneOf(Arg.RAM, "large"));
 
     public static final Feature GIGANTIC = of("hugetlb of contiguous PMDs", "", whenOneOf(Arg.RAM, "gigantic"));
 
     /**
-     * The features that arguments need, in the order of probing. The swap devices come first, since every probe needs a
-     * swap device.
+     * All features that this class defines, in the order in which their probes run. The swap devices come first,
+     * because every other probe needs a swap device that works.
      */
     static final List<Feature> NEEDED_BY_ARGUMENTS = List.of(
             ZRAM,
@@ -111,9 +117,9 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
             GIGANTIC,
             TWO_CPUS);
 
-    /** A call in a program with this setup. */
+    /** A call that may need a feature, together with the setup of its program and the kernel's PMD order. */
     record Use(Call setup, Call call, int pmdOrder) {
-        /** Whether this argument of the call asks for a large folio that is smaller than a PMD. */
+        /** Whether the argument {@code order} of the call asks for a large folio that is smaller than a PMD. */
         boolean belowPmd(Arg order) {
             return call.has(order) && call.get(order) < pmdOrder;
         }
@@ -130,11 +136,11 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
     }
 
     private static Feature of(String text, String probe, Predicate<Use> needed) {
-        return new Feature(text, probe, "", needed);
+        return new Feature(text, probe, /* counter= */ "", needed);
     }
 
     /**
-     * The inverse of {@link #text()}.
+     * Returns the feature with this name.
      *
      * @throws IllegalArgumentException if there is no such feature
      */
@@ -159,10 +165,12 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
         return text;
     }
 
+    /** Matches the calls in which this argument differs from its default. */
     private static Predicate<Use> whenSet(Arg arg) {
         return use -> use.call().has(arg);
     }
 
+    /** Matches the calls in which this argument has one of these values. */
     private static Predicate<Use> whenOneOf(Arg arg, String... words) {
         return use -> use.call().type().takes(arg)
                 && Stream.of(words).anyMatch(word -> use.call().is(arg, word));

@@ -14,29 +14,39 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * One guarantee that Linux's documentation makes about MTE or tagged addresses, with the programs that test it.
  *
- * <p>The resource {@code promises.txt} has a block for each promise: a line {@code name: text}, followed by indented
- * lines that begin with {@code rule}, {@code bug}, {@code gap} or {@code run}.
+ * <p>The resource {@code promises.txt} has a block of lines for each promise. The first line has the name and the text.
+ * The indented lines begin with {@code rule}, {@code bug}, {@code gap} or {@code run}. For example:
  *
- * @param rule the rule of the specification that judges the promise; empty if it is not checked
- * @param bug the seeded bug in {@code cases.toml} that breaks the promise; empty if it is not checked
- * @param gap what is not checked, and why; may be empty
- * @param programs the programs that every check runs for the promise
+ * <pre>
+ * hwcap: a kernel with MTE sets HWCAP2_MTE
+ *   rule ThreadAbi.STATE
+ *   bug  abi.hwcap
+ *   run  mte.state show=hwcap
+ * </pre>
+ *
+ * @param rule the Java constant in the specification that decides whether a kernel keeps the promise; empty if the
+ *     promise is not checked
+ * @param bug the name of an artificial kernel bug, in the benchmark {@code cases.toml}, that breaks the promise; empty
+ *     if the promise is not checked
+ * @param gap which part of the promise is not checked, and why; may be empty
+ * @param programs the test programs from the {@code run} lines. A program is a list of calls, which are system calls
+ *     or memory accesses
  */
 public record Promise(String name, String text, String rule, String bug, String gap, List<Program> programs) {
     /** Alternatives in a call, such as <code>{load,store}</code>. The call is repeated for each alternative. */
     private static final Pattern CHOICE = Pattern.compile("\\{(.*?)}");
 
-    /** Stands for the programs of {@link TaggedCalls} in a {@code run} line. */
+    /** A {@code run} line with just this word stands for all the programs that {@link TaggedCalls} generates. */
     private static final String TAGGED_CALLS = "TAGGED_CALLS";
 
-    /** All promises, in the order of the file. */
+    /** All promises, in the order of the file. Blank lines separate the blocks, and a comment block is skipped. */
     public static final List<Promise> ALL = Stream.of(
                     Resource.text(Promise.class, "promises.txt").split("\n\n"))
             .filter(block -> !block.startsWith("#"))
             .map(Promise::parse)
             .toList();
 
-    /** Returns the promise that a wrong result of this call breaks, or null if the call alone does not tell. */
+    /** Returns the promise that a call tests. Returns null if the call's result also depends on earlier calls. */
     public static @Nullable Promise testedBy(Call call) {
         String name = PromiseNames.of(call);
         for (Promise promise : ALL) {
@@ -54,7 +64,10 @@ public record Promise(String name, String text, String rule, String bug, String 
                 .anyMatch(test -> test.calls().equals(program.calls()));
     }
 
-    /** Whether only a comparison with the unpatched kernel can judge this promise. */
+    /**
+     * Whether this promise can be checked only by a comparison with the base, which is the kernel without the patch.
+     * That is so if one of its programs is marked "unchecked": the specification does not predict its results.
+     */
     public boolean needsBase() {
         return programs.stream().anyMatch(program -> program.uses(Arg.UNCHECKED));
     }
@@ -79,7 +92,7 @@ public record Promise(String name, String text, String rule, String bug, String 
                 List.copyOf(programs));
     }
 
-    /** Returns the rest of each line of a block that starts with a key. */
+    /** Finds the lines of a block that start with {@code key}, and returns the text after the key on each. */
     private static List<String> values(String block, String key) {
         String prefix = "  " + key + " ";
         return block.lines()
@@ -92,6 +105,9 @@ public record Promise(String name, String text, String rule, String bug, String 
         return String.join(" ", values(block, key));
     }
 
+    /**
+     * Parses a {@code run} line. A program begins with the call "setup", which holds its settings and may be omitted.
+     */
     private static Program program(String text) {
         List<String> calls = new ArrayList<>();
         if (!text.startsWith("setup")) {

@@ -18,10 +18,13 @@ public final class TaggedCalls {
     /** Any tag but 0 would do. */
     private static final int TAG = 9;
 
-    /** The program that precedes a call whose row has no {@code after} line. */
+    /** The calls that come before the tested call, unless {@link CallTable} lists special ones for it. */
     private static final Program USUAL_START = Program.parse("setup; mmap mte=yes; store data=1");
 
-    /** The arguments that choose among system calls. */
+    /**
+     * The arguments that select a system call. For example, the call {@code migrate} uses move_pages(), mbind() or
+     * migrate_pages(), depending on its argument {@code via}.
+     */
     private static final List<Arg> INTERFACES = List.of(Arg.VIA, Arg.WALK);
 
     private TaggedCalls() {}
@@ -32,8 +35,11 @@ public final class TaggedCalls {
             if (!type.passesAddress()) {
                 continue;
             }
+            // The specification does not predict the result for a tagged address. An "unchecked" program is only
+            // compared with the unpatched kernel.
             Program start = CallTable.precondition(type).orElse(USUAL_START).asUnchecked();
-            // The second page is the destination of a move.
+            // A call has up to two addresses: VA, which is page 0, and for calls such as mremap the destination TO,
+            // which is page 1.
             Program twoPages = new Program(start.setup().with(Arg.PAGES, 2), start.calls());
             for (Call call : variants(type)) {
                 programs.add(twoPages.followedBy(List.of(call.with(Arg.VA_TAG, TAG))));
@@ -50,7 +56,10 @@ public final class TaggedCalls {
         return program.map(call -> call.with(Arg.VA_TAG, 0).with(Arg.TO_TAG, 0));
     }
 
-    /** Returns the call once for each system call through which it can be made. */
+    /**
+     * Returns one call of this type for each system call that it can use. {@code Call.with} ignores an argument that
+     * the type does not take, so most types give a single call.
+     */
     private static Set<Call> variants(CallType type) {
         Call plain = Call.of(type).with(Arg.TO, 1);
         Set<Call> variants = new LinkedHashSet<>();

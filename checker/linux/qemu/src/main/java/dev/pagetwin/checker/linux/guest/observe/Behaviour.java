@@ -10,21 +10,23 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * All that a program could see of the kernel from one call on: results, data, page states and counters. The behaviour
- * on a patched kernel is compared with that on the <em>base</em>, the same kernel without the patch.
+ * What a test program has seen of the kernel: results, data, page states and counters. To find out what a patch
+ * changes, the behaviour on the patched kernel is compared with that on the <em>base</em>, the same kernel without the
+ * patch.
  *
- * <p>A behaviour maps each {@link Observable} to its value as text, for example {@code VmLck in status of A} to
- * {@code 4 kB}. {@link BehaviourReader} collects the values from a trace.
+ * <p>A behaviour covers one system call or memory access, the <em>tested call</em>, and the later calls that examine
+ * its effect. It maps each {@link Observable} to a value as text. For example, the observable "VmLck in status of A"
+ * (A is a process) may have the value "4 kB".
  */
 public final class Behaviour {
-    /** The value of a missing observable. So a counter that a patch adds is no difference as long as it stays 0. */
+    /** The value of a missing observable. If a patch adds a counter that stays 0, the kernels thus do not differ. */
     private static final String ZERO = "0";
 
-    /** The value of each observable, in the order of observation. */
+    /** The value of each observable, in the order of observation. For a counter, this is its change, such as "+4". */
     private final Map<Observable, String> values;
-    /** The values of the counters again, as numbers. They give the direction of a {@link Difference}. */
+    /** The counters among {@link #values} once more, as numbers. They give the direction of a {@link Difference}. */
     private final Map<Observable, Long> amounts;
-    /** The counters as they were read, whereas {@link #values} has their changes. */
+    /** The absolute value of each counter, as it was read from the kernel. */
     private final Map<String, Long> counters;
 
     private final List<PageState> pages;
@@ -32,10 +34,10 @@ public final class Behaviour {
     /**
      * An observable that has different values on the two kernels.
      *
-     * @param now its value on the kernel under test
+     * @param now its value on the patched kernel
      * @param was its value on the base
-     * @param direction 1 for a counter that is higher than on the base, -1 for one that is lower; 0 for other
-     *     observables, and after a race
+     * @param direction 1 for a counter that is higher than on the base, and -1 for a counter that is lower. It is 0 if
+     *     the observable is not a counter
      */
     public record Difference(Observable observable, String now, String was, int direction) {
         @Override
@@ -56,7 +58,7 @@ public final class Behaviour {
     }
 
     /**
-     * Collects the behaviour from a trace, beginning with the tested call.
+     * Collects the behaviour from a trace, which is the record of one run of the program.
      *
      * @param testedCall the number of the tested call, counted from 1
      * @param startCounters the {@link #counters} before the tested call. They are subtracted, since two kernels boot to
@@ -75,7 +77,7 @@ public final class Behaviour {
         return pages;
     }
 
-    /** The counters of the system and of the cgroup as they were read, by names such as {@code pgfault in vmstat}. */
+    /** The absolute counters of the system and of the cgroup, by names such as {@code pgfault in vmstat}. */
     public Map<String, Long> counters() {
         return counters;
     }
@@ -111,8 +113,8 @@ public final class Behaviour {
     }
 
     /**
-     * Returns the value of an observable that is given as text, as in the title of a saved failure. Returns 0 if the
-     * observable was not seen.
+     * Returns the value of the observable whose {@code toString()} equals {@code subject}. The title of a saved failure
+     * names an observable in this form. Returns 0 if the observable was not seen.
      */
     public String value(String subject) {
         for (Observable observable : values.keySet()) {

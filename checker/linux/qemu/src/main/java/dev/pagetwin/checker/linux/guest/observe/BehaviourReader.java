@@ -19,12 +19,16 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Reads one {@link Behaviour} from the trace of a program, from the tested call on.
+ * Extracts a {@link Behaviour} from the trace of one run of a test program. The behaviour is all that the program has
+ * seen of the kernel, as a map from {@link Observable}s, such as "result of mlock", to their values.
  *
- * <p>The calls after the tested call only examine its effect: they observe the pages, swap them out, and read them
- * back. Results and data come from the calls themselves. Page states and counters come from {@code observe} calls,
- * which read pagemap and files such as smaps and vmstat. A counter is recorded as its change since before the tested
- * call.
+ * <p>A program first prepares some pages, and then makes the <em>tested call</em>, a system call or a memory access.
+ * The later calls only examine its effect: they observe the pages, swap them out, and read them back. The behaviour
+ * covers the tested call and these later calls.
+ *
+ * <p>Return values and page contents come from the calls themselves. Page states and counters come from the special
+ * call {@code observe}, which reads pagemap and files such as smaps and vmstat. A counter is recorded as its change
+ * since before the tested call.
  */
 final class BehaviourReader {
     /** The files whose counters cover the whole machine. */
@@ -36,16 +40,18 @@ final class BehaviourReader {
 
     private final Program program;
     private final Trace trace;
+    /** The values of the counters before the tested call. */
     private final Map<String, Long> startCounters;
 
     /**
-     * Whether a call of the program works on all of the machine's memory. The effect of such a call depends on where
-     * the boot has put things, so the counters of the whole machine cannot be compared.
+     * Whether a call of the program works on all of the machine's memory. The effect of such a call depends on the
+     * layout of memory, which differs after each boot. So the counters of the whole machine cannot be compared.
      */
     private final boolean hasMachineWideCall;
 
     // These become the fields of the Behaviour.
     private final Map<Observable, String> values = new LinkedHashMap<>();
+    /** The counters among {@link #values} once more, as numbers. */
     private final Map<Observable, Long> counterAmounts = new HashMap<>();
     private final Map<String, Long> absoluteCounters = new LinkedHashMap<>();
     private final List<PageState> pages = new ArrayList<>();
@@ -126,9 +132,9 @@ final class BehaviourReader {
     }
 
     /**
-     * Describes an access to a page by its fault, or else by the data and the MTE tag that it has read. A granule is
-     * the 16 bytes that share a tag. Only the granule that the call names is described, since the check against the
-     * specification covers all other granules.
+     * Describes an access to a page by its fault. If there was no fault, describes the data and the MTE tag that were
+     * read from the one granule (16 bytes) that the call names. The other granules are left out, because a separate
+     * check compares them with the specification.
      */
     private static String describeAccess(Call call, Observation.Access access) {
         if (access.fault() != Observation.Fault.NONE) {
@@ -146,10 +152,14 @@ final class BehaviourReader {
     }
 
     /**
-     * Adds the files that {@code observe} has read. The text has one section for each file: a form feed, the file's
-     * name on a line, and then lines of a key and a value. Two sections are special. The section {@code range} locates
-     * the program's pages, so that {@link Smaps} can pick their VMAs from the later section {@code smaps}. The section
-     * {@code file} has counters of the file that the program maps.
+     * Adds the contents of the files that {@code observe} has read. The text has one section for each file: a form
+     * feed, a line with the file's name, and then lines with a key and a value. Two sections are not real files:
+     *
+     * <ul>
+     *   <li>{@code range} has the address of the program's pages. It precedes {@code smaps}, and selects the VMAs
+     *       there;
+     *   <li>{@code file} has counters of the file that the program maps.
+     * </ul>
      */
     private void addFiles(String text, String ofProcess) {
         String range = "";
@@ -166,20 +176,21 @@ final class BehaviourReader {
                 case "status" ->
                     body.forEach(line -> putUnlessIgnored(
                             Category.PROCESS, ProcLine.key(line) + " in status", ofProcess, ProcLine.value(line)));
-                case "file" ->
-                    body.forEach(line -> putCounter(
-                            ProcLine.key(line),
-                            "of the file",
-                            CounterFiles.number(ProcLine.value(line)),
-                            ProcLine.value(line)));
+                case "file" -> body.forEach(this::addCounterOfMappedFile);
                 default -> body.forEach(line -> addCounter(file, line));
             }
         }
     }
 
+    private void addCounterOfMappedFile(String line) {
+        String name = ProcLine.key(line);
+        String value = ProcLine.value(line);
+        putCounter(name, /* where= */ "of the file", CounterFiles.number(value), value);
+    }
+
     /**
-     * Adds one line of a statistics file, as the change since {@code startCounters}. A file that holds only a number
-     * gives its own name to the counter.
+     * Adds one line of a statistics file, as the change since {@code startCounters}. If the line is a bare number, the
+     * counter is named after the file.
      */
     private void addCounter(String file, String line) {
         boolean hasNoKey = line.indexOf(' ') < 0;
@@ -202,8 +213,8 @@ final class BehaviourReader {
     }
 
     /**
-     * Records a value, unless {@code ignored.txt} lists its name. An empty value and "0 kB" are left out too, so that
-     * they equal a missing observable.
+     * Records a value, unless the resource {@code ignored.txt} excludes the observable from comparisons. An empty value
+     * and "0 kB" are not recorded either, so they compare equal to a missing observable.
      */
     private void putUnlessIgnored(Category category, String name, String where, String value) {
         if (!value.isEmpty() && !value.equals("0 kB") && !IgnoredObservables.contains(name)) {

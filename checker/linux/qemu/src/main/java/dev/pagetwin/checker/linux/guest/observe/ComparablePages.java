@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.guest.observe;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.Map;
 import java.util.Set;
@@ -12,45 +13,54 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The states of the pages that a program has observed, in a form in which two kernels can be compared. Each page has a
- * set of <em>facts</em>, short texts that each state one property, such as {@code PTE write yes} or
- * {@code swap entry exclusive}. Frame and slot numbers are left out, since they differ between kernels.
+ * The states of a test program's pages, in a form that can be compared between a patched kernel and the <em>base</em>,
+ * the same kernel without the patch. Each page has a set of <em>facts</em>, short texts that each state one property,
+ * such as {@code PTE write yes} or {@code swap entry exclusive}. Frame and slot numbers are left out, since they differ
+ * between kernels.
  *
- * @param visible the facts that a process can read, by process and page
- * @param internal the facts that only the QEMU plugin can read, by call, process and address. They are missing for a
- *     call after which the kernel was still busy
+ * @param visible the facts that a process can read, for example in pagemap. The key is the process and the page
+ * @param internal the facts that pagetwin's QEMU plugin reads from the kernel's memory after a call of the program. The
+ *     key is the number of the call, the process and the address. A call has no entries if the kernel was still busy
+ *     after it
  */
 public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<String>> internal) {
-    /** Reads the {@code observe} calls of a program after call number {@code after}. */
+    /**
+     * Collects the facts from the trace of one run. Only {@code observe} calls report on pages. The first {@code after}
+     * calls of the program are skipped.
+     */
     public static ComparablePages of(Program program, Trace trace, int after) {
         ComparablePages facts = new ComparablePages(new TreeMap<>(), new TreeMap<>());
         for (int number = after + 1; number <= program.calls().size(); number++) {
             for (PageState page : PageState.of(program, trace, number)) {
                 facts.visible.put(page.mm() + " " + page.page(), page.comparableFacts());
             }
-            // The plugin's snapshot of the kernel after this call. It is used only if the call reports on some pages.
+            // The plugin's snapshot of the kernel after this call.
             GuestState state = trace.states().get(number);
-            if (state != null
-                    && !PageState.pagesReportedBy(program.calls().get(number - 1))
-                            .isEmpty()) {
-                facts.add(number, state);
+            if (state != null && reportsPages(program.calls().get(number - 1))) {
+                facts.addInternal(number, state);
             }
         }
         return facts;
     }
 
-    private void add(int call, GuestState state) {
+    private static boolean reportsPages(Call call) {
+        return !PageState.pagesReportedBy(call).isEmpty();
+    }
+
+    private void addInternal(int callNumber, GuestState state) {
         for (GuestState.Mapping mapping : state.mappings()) {
-            internal.put(call + " " + mapping.process() + " " + mapping.address(), factsOf(mapping, state));
+            internal.put(callNumber + " " + mapping.process() + " " + mapping.address(), factsOf(mapping, state));
         }
     }
 
     /**
-     * The facts of one mapping. A present page has the flags of its page frame. If the page is swapped out, or its
-     * frame has a swap slot, the facts also include the state of that slot.
+     * The internal facts of one PTE. A present page has the flags of its page frame. If the page is swapped out or in
+     * the swap cache, the facts also include the state of its swap slot.
      */
     private static Set<String> factsOf(GuestState.Mapping mapping, GuestState state) {
         Set<String> facts = new TreeSet<>();
+        // For a present page this is NO_SLOT, until the loop below replaces it with the frame's entry in the swap
+        // cache.
         long swapEntry = mapping.slot();
         if (mapping.exclusive()) {
             facts.add("swap entry exclusive");
@@ -78,8 +88,8 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
     }
 
     /**
-     * Compares with the unpatched kernel. Returns {@code +fact} for each fact that a page has only here, and
-     * {@code -fact} for each that it has only on the base. Pages that only one side has are skipped.
+     * Compares these facts, from the patched kernel, with those of the base. Returns {@code +fact} if a page has a fact
+     * only on the patched kernel, and {@code -fact} if only on the base. A page that either side lacks is skipped.
      */
     public SortedSet<String> differencesFrom(ComparablePages base) {
         SortedSet<String> differences = new TreeSet<>();

@@ -12,13 +12,14 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Lists the {@link LeakCounter}s of a kernel, and finds them by name. {@link LeakCounterReader} reads them. Paths
- * depend on the page size, so there is one catalog for each page size.
+ * Lists the kernel counters that can reveal a leak, and finds them by name. Such a {@link LeakCounter} reveals a leak
+ * if it keeps moving while a test program is repeated. Its value is a sum of {@link Term}s, each of which is a number
+ * in a file of the guest. Some paths depend on the page size, so there is one catalog for each page size.
  *
  * <p>The counters come from four sources, in this order:
  *
  * <ol>
- *   <li>the sums of {@link CounterSums}, which are written by hand for resources such as swap slots;
+ *   <li>the {@link CounterSums}, which add up several of the kernel's counters for a resource such as swap slots;
  *   <li>the number of objects in each slab cache;
  *   <li>each line of vmstat, meminfo and the cgroups' memory.stat;
  *   <li>some counters in sysfs and of the swap devices.
@@ -32,13 +33,14 @@ final class CounterCatalog {
     /** The zram devices that programs swap to. The last one has a backing device. */
     private static final int ZRAM_DEVICES = 3;
 
-    /** The end of a slab counter's quantity, as in {@code kmalloc-128 objects}. */
+    /** The end of a slab counter's name, as in {@code kmalloc-128 objects}. */
     private static final String OBJECTS = " objects";
 
     private static final String SLABS = "/sys/kernel/slab/";
 
     /**
-     * The form that a name from the kernel must have. Others are dropped, since names end up in paths and C strings.
+     * The form that a counter's name from the kernel must have. A counter with any other name is dropped, because the
+     * names end up in paths and C strings.
      */
     static final Pattern SAFE_NAME = Pattern.compile("[\\w().-]+");
 
@@ -83,8 +85,8 @@ final class CounterCatalog {
     }
 
     /**
-     * Returns the counter of a slab cache. Its term names the cache's file in sysfs, which only a generated C
-     * reproducer reads. {@link LeakCounterReader} reads all caches at once from slabinfo.
+     * Returns the counter of a slab cache. Its term is the cache's file in sysfs. That file is read only by the C
+     * programs that pagetwin generates to reproduce a leak. pagetwin itself reads all caches at once from slabinfo.
      */
     static LeakCounter slab(String cache) {
         return LeakCounter.rising(
@@ -100,9 +102,10 @@ final class CounterCatalog {
     }
 
     /**
-     * Whether a counter is <em>primary</em>, so that its drift is always reported. One leak moves many counters, so
-     * other counters are reported only if no primary counter has drifted. The rise of each sum is primary. A fall is
-     * primary only if it has a name of its own, such as "releases of hugetlb reservations".
+     * Whether a counter is <em>primary</em>. One leak moves many counters, so the report shows only the primary ones,
+     * unless none of them has moved. A counter that watches for a rise is primary if it is one of the {@link #sums}. A
+     * counter that watches for a fall is primary if the fall has a special name, such as "releases of hugetlb
+     * reservations".
      */
     boolean isPrimary(LeakCounter counter) {
         if (counter.direction() == Direction.DOWN) {
@@ -111,7 +114,7 @@ final class CounterCatalog {
         return sums.stream().anyMatch(sum -> sum.quantity().equals(counter.quantity()));
     }
 
-    /** Returns the leak counter with a {@link LeakCounter#name}, or null if no kernel can have one. */
+    /** Returns the leak counter with this {@link LeakCounter#name}, or null if the name has no known form. */
     @Nullable
     LeakCounter named(String name) {
         for (LeakCounter counter :
@@ -119,12 +122,12 @@ final class CounterCatalog {
             if (counter.name().equals(name)) {
                 return counter;
             }
-            // Each counter has a second name for its decrease, which denotes the reversed counter.
+            // The name may also stand for a fall of this counter, which the reversed counter watches for.
             if (CounterSums.nameOfFall(counter.quantity()).equals(name)) {
                 return counter.reversed();
             }
         }
-        // The name is a quantity, or "decrements of " and a quantity for the reversed counter.
+        // That leaves slab caches and lines of statistics files. The prefix "decrements of " stands for a fall.
         if (!name.startsWith(CounterSums.DECREMENTS)) {
             return slabOrStatisticsCounter(name);
         }
@@ -169,8 +172,9 @@ final class CounterCatalog {
     }
 
     /**
-     * What the swap devices count themselves. The columns are in Documentation/admin-guide/blockdev/zram.rst and
-     * proc_swaps(5). {@code Term.inColumn(path, n)} is the n-th word of the file, counted from 1.
+     * Returns the counters that the swap devices keep. The columns of their files are described in
+     * Documentation/admin-guide/blockdev/zram.rst and proc_swaps(5). {@code Term.inColumn(path, n)} is the n-th word of
+     * the file, counted from 1.
      */
     private static List<LeakCounter> swapDeviceCounters() {
         List<LeakCounter> counters = new ArrayList<>();

@@ -7,15 +7,22 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The numbers in a guest's files in /proc and /sys. Each file is read once, when it is first needed. */
+/**
+ * Reads and parses the counters in a guest's files in /proc and /sys. Each file is read once, when it is first needed.
+ */
 final class CounterFiles {
     static final String VMSTAT = "/proc/vmstat";
     static final String MEMINFO = "/proc/meminfo";
     static final String SLABINFO = "/proc/slabinfo";
 
     /**
-     * A key (group 1) and its number (group 2). The key is empty for a number at the start of a line, or is the line's
-     * first word with its delimiter, as in {@code MemFree: 12}, or is a node anywhere in the line, as in {@code N0=8}.
+     * Matches a key (group 1) and its number (group 2). The key includes its delimiter, and has one of three forms:
+     *
+     * <ul>
+     *   <li>empty, for a number at the start of a line;
+     *   <li>a line's first word and a colon or space: "MemFree:" in "MemFree: 12", or "pgfault " in "pgfault 7";
+     *   <li>a NUMA node anywhere in a line: "N0=" in "total=8 N0=8".
+     * </ul>
      */
     private static final Pattern ENTRY = Pattern.compile("(?m)(^|^[^\\s:=]++[: ]|(?<= )N\\d=) *(-?\\d+)(?!\\S)");
 
@@ -23,8 +30,9 @@ final class CounterFiles {
     private static final Pattern NEGATIVE_VMSTAT = Pattern.compile("vmstat_refresh: (\\w+ )(-\\d+)");
 
     /**
-     * The number of top bits that no real amount reaches. They are replaced by sign extension, because the kernel's
-     * conversion to kB may have shifted zeros into the top of a negative counter.
+     * The number of top bits of a 64-bit counter that {@link #number} overwrites by sign extension. No real amount is
+     * large enough to need these bits. They are unreliable in a negative counter: the kernel may convert it to kB with
+     * an unsigned right shift, which fills them with zeros.
      */
     private static final int UNUSED_BITS = 16;
 
@@ -34,27 +42,30 @@ final class CounterFiles {
     private final Map<String, String[]> wordsByPath = new HashMap<>();
 
     /**
-     * @param reader returns the text of the file with a path, which is empty if there is no such file
-     * @param console what the kernel printed while it finished its deferred work, before the files are read
+     * @param reader takes a path and returns the file's text, or an empty string if there is no such file
+     * @param console the kernel's log from just before the files are read. It has the true values of negative counters
      */
     CounterFiles(UnaryOperator<String> reader, String console) {
         this.reader = reader;
         this.console = console;
     }
 
-    /** Returns a file's numbers in their order, by {@link LeakCounter.Term#key}. */
+    /** Returns a file's numbers in their order. The keys are as in {@link #ENTRY}, and so include the delimiter. */
     Map<String, Long> entries(String path) {
         return entriesByPath.computeIfAbsent(path, this::parse);
     }
 
-    /** Returns the number that a term names, without its factor; 0 if the file lacks it. */
+    /**
+     * Returns the number that a term of a sum refers to, or 0 if the file lacks it. The term names a file, and either a
+     * key or a column in it. The term's factor is not applied.
+     */
     long value(LeakCounter.Term term) {
         if (!term.isColumn()) {
             return entries(term.path()).getOrDefault(term.key(), 0L);
         }
         String[] words = wordsByPath.computeIfAbsent(
                 term.path(), path -> reader.apply(path).strip().split("\\s+"));
-        // The key of a column is one marker character, followed by the number of the word, counted from 1.
+        // A column has a key such as "$3", which means the third word of the file.
         int column = Integer.parseInt(term.key().substring(1));
         return column <= words.length ? number(words[column - 1]) : 0;
     }
@@ -90,8 +101,8 @@ final class CounterFiles {
     }
 
     /**
-     * Returns the number at the start of a text, or 0. A negative counter that was printed as unsigned is negative
-     * again.
+     * Returns the number at the start of a text, or 0 if there is none. If the kernel has printed a negative counter
+     * as a huge unsigned number, the result is the negative value.
      */
     static long number(String text) {
         boolean negative = text.startsWith("-");

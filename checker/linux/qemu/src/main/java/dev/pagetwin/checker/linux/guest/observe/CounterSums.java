@@ -13,12 +13,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Defines the leak counters that stand for a resource, such as swap slots or pinned pages. Most add up several of the
- * kernel's counters: for example, swap slots are SwapTotal - SwapFree - SwapCached. A <em>balanced</em> counter returns
- * to its old value after a program. A <em>cached</em> counter may grow for a while, but not for ever. See
- * {@link LeakCounter.Type}.
+ * Defines the counters that reveal the leak of a resource, such as swap slots or pinned pages. Most add up several of
+ * the kernel's counters: for example, swap slots are SwapTotal - SwapFree - SwapCached. Each part of such a sum is a
+ * {@link Term}, which has a factor, the path of a file, and the key before the number in that file.
  *
- * <p>Baselines and counterexamples record the names of these counters, so the names must not change.
+ * <p>On a correct kernel, a <em>balanced</em> counter returns to its old value after a test program. A <em>cached</em>
+ * counter may grow while a cache fills, but not for ever.
+ *
+ * <p>The names of these counters must not change, because saved counterexamples and lists of known failures use them.
  */
 final class CounterSums {
     /**
@@ -27,19 +29,20 @@ final class CounterSums {
     static final String UNACCOUNTED = "unaccounted memory";
 
     static final String REMOVED_CHARGES = "bytes charged to removed cgroups";
+    /** The file with the number of pages that the RAM disk (brd) holds. */
     static final String BRD_PAGES = "/sys/kernel/debug/ramdisk_pages/ram0";
 
-    /** The prefix that names a quantity's decrease, unless {@link #NAMED_FALLS} has a better name. */
+    /** The prefix that names the fall of a counter, unless {@link #NAMED_FALLS} has a better name. */
     static final String DECREMENTS = "decrements of ";
 
     private static final String COMMITTED = "committed memory";
     private static final String RESERVATIONS = "hugetlb reservations";
 
-    /** The names for a decrease of some quantities, in the kernel's own terms. */
+    /** Maps the names of some counters to the kernel's own term for their fall. */
     static final Map<String, String> NAMED_FALLS =
             Map.of(COMMITTED, "uncharges of " + COMMITTED, RESERVATIONS, "releases of " + RESERVATIONS);
 
-    /** The keys that a kernel leaves out if its configuration has nothing for them to count. */
+    /** The keys in meminfo and vmstat that exist only in some kernel configurations. */
     static final Set<String> OPTIONAL_KEYS =
             Set.of("Hugetlb:", "HardwareCorrupted:", "nr_zspages ", "pgalloc_dma ", "pgalloc_dma32 ");
 
@@ -53,8 +56,9 @@ final class CounterSums {
     static List<LeakCounter> all(int pageSize) {
         List<LeakCounter> counters = new ArrayList<>(ofPagesAndSwap());
         counters.addAll(ofHugetlb(contpteKilobytes(pageSize), pmdKilobytes(pageSize)));
-        counters.add(cached("removed cgroups", otherCgroups("cgroup.stat", "nr_dying_descendants ")));
-        counters.add(cached(REMOVED_CHARGES, otherCgroups("memory.current", "")));
+        counters.add(cached("removed cgroups", removedCgroups("cgroup.stat", "nr_dying_descendants ")));
+        counters.add(cached(REMOVED_CHARGES, removedCgroups("memory.current", /* key= */ "")));
+        // The slab caches that mm uses most. The guest boots with poisoning enabled for them.
         for (String cache : BootParameters.POISONED_SLABS) {
             counters.add(CounterCatalog.slab(cache));
         }
@@ -85,7 +89,7 @@ final class CounterSums {
                 balanced("mapped file pages", vmstat("mapped"), vmstat("shmem_pmdmapped")),
                 balanced("THPs", vmstat("anon_transparent_hugepages"), vmstat("shmem_hugepages")),
                 pagesOfNodes(),
-                cached("page tables", vmstat("page_table_pages"), withoutKernelTables(/* factor= */ 1)),
+                cached("page tables", vmstat("page_table_pages"), minusKernelTables(/* factor= */ 1)),
                 balanced(
                         "pins",
                         vmstat("foll_pin_acquired"),
@@ -94,8 +98,8 @@ final class CounterSums {
                 balanced("zswap entries", meminfo("Zswapped")),
                 balanced(
                         "bytes of swap charged to the cgroup",
-                        new Term(1, "/cgroup/programs/memory.swap.current", ""),
-                        otherCgroups("memory.swap.current", "")));
+                        new Term(1, "/cgroup/programs/memory.swap.current", /* key= */ ""),
+                        removedCgroups("memory.swap.current", /* key= */ "")));
     }
 
     /** The two sizes of huge pages are in kB. */
@@ -114,8 +118,8 @@ final class CounterSums {
     }
 
     /**
-     * Adds up the counters of all NUMA nodes. If a page is added on one node and subtracted on another, the second
-     * counter goes negative and is printed as 0, so this sum grows.
+     * Adds up the counters of all NUMA nodes. This catches a kernel that counts a page on one node, and later subtracts
+     * it on another. The second node's counter goes negative, but is printed as 0. So the sum grows.
      */
     private static LeakCounter pagesOfNodes() {
         List<Term> terms = new ArrayList<>();
@@ -129,8 +133,9 @@ final class CounterSums {
     }
 
     /**
-     * The kB that were allocated and not freed, minus all that the kernel's other counters explain. Unlike
-     * {@code MemFree}, the counts of allocations and frees do not depend on what the per-CPU lists hold.
+     * The memory that nothing explains, in kB: the pages that were allocated, minus those that were freed, minus every
+     * use that the kernel counts. {@code MemFree} would be less exact, because it depends on how many free pages the
+     * per-CPU lists hold.
      */
     private static LeakCounter unaccounted(int pageKilobytes) {
         List<Term> terms = new ArrayList<>();
@@ -144,16 +149,19 @@ final class CounterSums {
         terms.add(new Term(-pageKilobytes, CounterFiles.VMSTAT, "pgfree "));
         terms.add(new Term(-pageKilobytes, CounterFiles.VMSTAT, "nr_zspages "));
         terms.add(new Term(-pageKilobytes, BRD_PAGES, ""));
-        terms.add(withoutKernelTables(pageKilobytes));
+        terms.add(minusKernelTables(pageKilobytes));
         return new LeakCounter(UNACCOUNTED, Type.CACHED, Direction.UP, terms);
     }
 
     /**
-     * A term that subtracts the kernel's own page tables, which grow on a correct kernel. The stack of each new thread
-     * takes fresh vmalloc space until the next purge, and the page tables for that are never freed. Newer kernels count
-     * them as page tables, and older ones not at all.
+     * A term that subtracts the number of the kernel's own page tables, times {@code factor}. pagetwin's QEMU plugin
+     * counts these tables.
+     *
+     * <p>They must be subtracted because they grow on a correct kernel: the stack of each new thread takes fresh
+     * vmalloc space until the next purge, and the page tables for that space are never freed. Newer kernels include
+     * them in the counter of page tables. Older kernels do not count them anywhere.
      */
-    private static Term withoutKernelTables(int factor) {
+    private static Term minusKernelTables(int factor) {
         return new Term(-factor, Protocol.KERNEL_PAGE_TABLES, "");
     }
 
@@ -173,8 +181,11 @@ final class CounterSums {
         return new Term(1, CounterFiles.VMSTAT, "nr_" + key + " ");
     }
 
-    /** A number in a file of {@code /cgroup/others}, the parent of the second cgroup that each program gets. */
-    private static Term otherCgroups(String file, String key) {
+    /**
+     * A number in a file of {@code /cgroup/others}. Each test program gets an extra cgroup below that directory, which
+     * is removed afterwards. The parent stays, and so counts what the removed cgroups have left behind.
+     */
+    private static Term removedCgroups(String file, String key) {
         return new Term(1, "/cgroup/others/" + file, key);
     }
 

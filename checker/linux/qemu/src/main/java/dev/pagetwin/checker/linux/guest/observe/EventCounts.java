@@ -5,30 +5,33 @@ import dev.pagetwin.checker.linux.guest.vm.Vm;
 import java.util.stream.Stream;
 
 /**
- * The events that a guest has counted so far. Each file is read once, so the guest must not run while this is in use.
+ * Tells whether certain events, such as a swap-out or a THP split, have happened in a guest's kernel since boot. The
+ * answers come from the counters in /proc and /sys. Each file is read only once, so the guest must not run a test while
+ * this object is in use.
  */
 public final class EventCounts {
     private final CounterFiles files;
     private final int pageSize;
 
     public EventCounts(Vm vm) {
-        // Reading this file adds up the counters that the kernel gathers for each CPU.
+        // Reading this file makes the kernel fold its per-CPU counters into the global ones.
         vm.read("/proc/sys/vm/stat_refresh");
-        this.files = new CounterFiles(path -> vm.read(path).text(), "");
+        this.files = new CounterFiles(path -> vm.read(path).text(), /* console= */ "");
         this.pageSize = vm.pageSize();
     }
 
     /**
-     * Whether the kernel counts events at all, which takes {@code CONFIG_VM_EVENT_COUNTERS}.
+     * Whether the kernel counts events at all, which requires {@code CONFIG_VM_EVENT_COUNTERS}.
      *
      * @throws GuestException if QEMU fails
      */
     public boolean areCounted() {
+        // Any event would do as a sample. A key includes the space that follows the name.
         return files.entries(CounterFiles.VMSTAT).containsKey("pswpout ");
     }
 
     /**
-     * Whether one of some events of {@code /proc/vmstat} has happened.
+     * Whether at least one of these events of {@code /proc/vmstat} has happened.
      *
      * @throws GuestException if QEMU fails
      */
@@ -37,16 +40,16 @@ public final class EventCounts {
     }
 
     /**
-     * Whether one of some per-size THP events has happened.
+     * Whether at least one of these events has happened to a THP of this order.
      *
      * @throws GuestException if QEMU fails
      */
     public boolean forOrder(int order, String... events) {
-        return Stream.of(events).anyMatch(event -> isPositive(thpFile(order, event), ""));
+        return Stream.of(events).anyMatch(event -> isPositive(thpFile(order, event), /* key= */ ""));
     }
 
     /**
-     * Whether the kernel has a per-size THP counter.
+     * Whether the kernel has a counter of this event for THPs of this order.
      *
      * @throws GuestException if QEMU fails
      */
@@ -55,7 +58,7 @@ public final class EventCounts {
     }
 
     /**
-     * Whether the cgroup of the programs has reached {@code memory.max}.
+     * Whether the cgroup in which the test programs run has ever reached {@code memory.max}.
      *
      * @throws GuestException if QEMU fails
      */
@@ -64,9 +67,11 @@ public final class EventCounts {
     }
 
     private String thpFile(int order, String event) {
-        return "/sys/kernel/mm/transparent_hugepage/hugepages-" + (pageSize / 1024 << order) + "kB/stats/" + event;
+        int kilobytes = (pageSize / 1024) << order;
+        return "/sys/kernel/mm/transparent_hugepage/hugepages-" + kilobytes + "kB/stats/" + event;
     }
 
+    /** Whether the number after {@code key} in a file is above 0. The key is empty if the file holds only a number. */
     private boolean isPositive(String path, String key) {
         return files.entries(path).getOrDefault(key, 0L) > 0;
     }

@@ -10,29 +10,33 @@ import java.util.Optional;
 /**
  * A counter of the kernel that reveals a leak, together with the direction in which it must not move.
  *
- * <p>The leak check repeats a program, and reads the counters in between. A counter that keeps moving, or
- * <em>drifts</em>, shows a leak. If a counter must neither rise nor fall, the fall is a second leak counter: see
- * {@link #reversed}. {@link CounterCatalog} lists the counters, and {@link Usage} holds their values.
+ * <p>The leak check repeats a test program, and reads the counters between the runs. A counter that keeps moving, or
+ * <em>drifts</em>, shows a leak. A kernel counter that must neither rise nor fall is represented by two leak counters,
+ * one for each direction: see {@link #reversed}.
  *
  * @param quantity what is counted, such as {@code swap slots} or {@code nr_mlock in vmstat}
- * @param terms the numbers whose sum grows when the counter drifts in this direction
+ * @param terms the numbers that are added up to give the value. For the direction {@code DOWN} they are negated, so a
+ *     drift always makes the sum grow
  */
 public record LeakCounter(String quantity, Type type, Direction direction, List<Term> terms) {
-    /** The file that holds 1 if slab objects are counted exactly. */
+    /** Holds 1 if the slab caches have red zones. These disable the per-CPU caches, which makes object counts exact. */
     public static final String SLAB_DEBUGGING = "/sys/kernel/slab/kmalloc-128/red_zone";
 
     /** Saved tags take four bits for each granule of 16 bytes. */
     private static final int BYTES_PER_TAG_BYTE = 32;
 
-    /** How a counter of a correct kernel behaves when a program is repeated. No counter may keep falling below zero. */
+    /**
+     * How a counter of a correct kernel behaves when a program is repeated. Whatever the type, a negative counter that
+     * keeps falling is a bug.
+     */
     public enum Type {
-        /** The counter returns to its start. */
+        /** The counter returns to its old value. */
         BALANCED,
         /** The counter grows while a cache fills, but not for ever. Reclaim may lower it. */
         CACHED,
         /** The objects in use in a slab cache, which behave like {@link #CACHED}. */
         SLAB,
-        /** The counter may grow for ever, and does not keep falling. */
+        /** The counter may grow for ever, but must not keep falling. */
         GROWING,
         /** An event count, free memory, the page cache, or a counter that pagetwin does not know. */
         UNCONSTRAINED;
@@ -55,8 +59,8 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
     /**
      * A number in a file of the guest, times a factor.
      *
-     * @param key the text before the number, with its delimiter; empty for the first number of the file; {@code $N} for
-     *     its N-th word, up to the ninth
+     * @param key the text before the number, with its delimiter, such as {@code SwapFree:}. An empty key means the
+     *     file's first number. The keys {@code $1} to {@code $9} mean the file's first to ninth word
      */
     public record Term(int factor, String path, String key) {
         /** The term for a file whose numbers have no names. {@code column} counts its words from 1. */
@@ -87,7 +91,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
 
     /** Whether the leak counter with this name may drift for a few runs on a correct kernel. */
     public static boolean mayDriftForAFewRuns(String name) {
-        // The page size decides which files a counter is read from, and not its type.
+        // Any page size will do: it affects the paths of a counter's files, but not the counter's type.
         return named(name, CounterCatalog.SMALLEST_PAGE_SIZE)
                 .map(LeakCounter::needsRepetition)
                 .orElse(true);
@@ -106,17 +110,17 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
     }
 
     /**
-     * Whether this is a <em>primary</em> counter: one of the {@link CounterSums}, whose drift is always reported. One
-     * leak moves many counters of the kernel. So the other counters are reported only if no primary counter has
-     * drifted.
+     * Whether this is a <em>primary</em> counter, one of those that {@link CounterSums} defines for a resource such as
+     * swap slots. One leak moves many counters of the kernel. So the report shows only the primary counters, unless
+     * none of them has drifted.
      */
     public boolean isPrimary() {
         return CounterCatalog.of(CounterCatalog.SMALLEST_PAGE_SIZE).isPrimary(this);
     }
 
     /**
-     * Whether a single change of the counter does not prove a leak, because the counter also moves when the kernel
-     * starts a thread or fills a cache.
+     * Whether the counter must drift over repeated runs to prove a leak. A single change is not enough for most
+     * counters, because they also move when the kernel starts a thread or fills a cache.
      */
     public boolean needsRepetition() {
         return type != Type.BALANCED || !isPrimary();
@@ -124,18 +128,19 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
 
     /** Whether a drift of this counter means a leak in this program. Some programs move it on a correct kernel too. */
     public boolean revealsLeakIn(Program program) {
-        Call setup = program.setup();
+        Call setup = program.setup(); // the program's settings
         String path = terms.get(0).path();
-        // A poisoned page is uncharged while it is still in a cache, so it never leaves its cgroup's statistics.
+        // A hwpoisoned page is uncharged while it is still in a cache, so it stays in its cgroup's statistics for ever.
         if (path.endsWith("memory.stat")
                 && program.calls().stream().anyMatch(call -> call.type() == CallType.HWPOISON)) {
             return false;
         }
-        // Disks and loop devices fill the page cache for as long as there is memory.
+        // A file on disk, or swap on a loop device, fills the page cache for as long as there is memory.
         if (quantity.equals("nr_file_pages in vmstat") && (program.uses(Arg.FILE) || program.uses(Arg.SWAP))) {
             return false;
         }
-        // zram keeps the page of a freed slot if another thread holds the slot's lock, until the slot is used again.
+        // If a racing thread holds the lock of a slot that is freed, zram keeps the slot's page until the slot is
+        // reused.
         if (path.startsWith(CounterCatalog.ZRAM) && direction == Direction.UP && program.uses(Arg.RACE)) {
             return false;
         }
@@ -144,18 +149,18 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         if (setup.has(Arg.HUGETLB) && path.startsWith(CounterCatalog.THP)) {
             return false;
         }
-        // If kernel memory is charged, each new slab of any cache takes a kmalloc object for its cgroup pointers,
-        // and keeps that object for as long as the slab is cached. Cached objects stay charged too.
+        // With the setting KMEM, kernel memory is charged to cgroups. Each new slab then allocates a kmalloc object for
+        // its cgroup pointers, which lives as long as the slab. Also, objects that stay in a cache stay charged.
         boolean movedByCharging = quantity.startsWith("kmalloc-") || quantity.equals(CounterSums.REMOVED_CHARGES);
-        return !setup.has(Arg.KMEM) || !movedByCharging;
+        return !(setup.has(Arg.KMEM) && movedByCharging);
     }
 
-    /** Whether this counts the objects of a slab cache, which takes {@code CONFIG_SLUB_DEBUG}. */
+    /** Whether this counts the objects of a slab cache, which requires {@code CONFIG_SLUB_DEBUG}. */
     public boolean isSlab() {
         return type == Type.SLAB;
     }
 
-    /** Whether the counter's file can hide this drift, since it shows a negative value as 0. */
+    /** Whether a fall of this counter can go unseen, because its file prints negative values as 0. */
     public boolean mayBeClamped() {
         String path = terms.get(0).path();
         return direction == Direction.DOWN && (path.endsWith("vmstat") || path.endsWith("memory.stat"));

@@ -6,7 +6,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Reads the value of each counter of a {@link CounterCatalog} from a guest's files, for {@link Usage}. */
+/**
+ * Reads the current values of the counters that can reveal a leak, from a guest's files in /proc and /sys.
+ *
+ * <p>{@link CounterCatalog} lists these counters. Many are a single number in a file. The catalog's <em>sums</em> stand
+ * for a resource, and most of them have several terms: for example, swap slots are SwapTotal - SwapFree - SwapCached.
+ */
 final class LeakCounterReader {
     /** Matches the slab caches that are left out, because a correct kernel does not free their objects at once. */
     private static final Pattern UNCOUNTED_SLABS =
@@ -16,14 +21,14 @@ final class LeakCounterReader {
 
     /** Returns the value of each counter that a kernel has. The counters that identify a leak best come first. */
     static Map<LeakCounter, Long> read(CounterCatalog catalog, CounterFiles files) {
-        // Slab counts are exact only with slab debugging. If the file with that setting is missing, slab debugging is
-        // assumed to be on.
+        // Slab counts are exact only with slab debugging. The setting's file holds a bare number, whose key is empty.
+        // If the file is missing, slab debugging is assumed to be on.
         boolean countsSlabs = files.entries(LeakCounter.SLAB_DEBUGGING).getOrDefault("", 1L) != 0;
         Map<LeakCounter, Long> slabs = countsSlabs ? readSlabs(files) : Map.of();
         Map<LeakCounter, Long> values = new LinkedHashMap<>();
         for (LeakCounter counter : catalog.sums()) {
-            // Some of the sums are slab counters. Such a sum takes its value from slabinfo, and is added here so that
-            // it comes early in the map.
+            // The catalog lists the most important slab caches among its sums, so that they come early in the map.
+            // Their values have already been read from slabinfo.
             Long objects = slabs.get(counter);
             if (objects != null) {
                 values.put(counter, objects);
@@ -68,14 +73,14 @@ final class LeakCounterReader {
     }
 
     /**
-     * Whether this kernel has what a sum needs. A missing term normally counts as 0. But a sum with a subtracted term
-     * needs all its terms: if a patch renamed the counter of one term, the difference would drift for ever and look
-     * like a leak.
+     * Whether a sum can be computed reliably on this kernel. A missing term normally counts as 0. But a difference,
+     * such as allocations minus frees, needs all its terms. If a patch renamed the counter of frees, the difference
+     * would grow for ever and look like a leak.
      */
     private static boolean canAddUp(LeakCounter counter, CounterFiles files, boolean countsSlabs) {
-        // UNACCOUNTED is the allocated memory that no counter of the kernel explains, so all other uses must be known.
-        // Without exact slab counts, the kernel may have KASAN, which allocates pages of its own. Without the file
-        // BRD_PAGES, the pages of the RAM disk are unknown.
+        // UNACCOUNTED is the allocated memory minus all known uses, so every use must be known. Two cases prevent that.
+        // A kernel without exact slab counts may be a KASAN kernel, and KASAN allocates pages of its own. A kernel
+        // without the file BRD_PAGES does not tell how many pages the RAM disk holds.
         if (counter.quantity().equals(CounterSums.UNACCOUNTED)
                 && (!countsSlabs || files.entries(CounterSums.BRD_PAGES).isEmpty())) {
             return false;

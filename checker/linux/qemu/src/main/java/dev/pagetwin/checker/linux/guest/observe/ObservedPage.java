@@ -13,16 +13,20 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * One page that an {@code observe} call has reported, and the <em>facts</em> that a litmus test may claim about it:
- * named values such as {@code present=yes} or {@code mapcount=2}.
+ * One page of a test program, as the program's call {@code observe} has reported it. This class derives the page's
+ * <em>facts</em>: named values such as {@code present=yes} or {@code mapcount=2}, which a test can make assertions
+ * about.
  *
- * <p>Pagemap names only the frame that a PTE maps. A page that is not mapped may still have a frame in the swap cache
- * or the page cache. The flags of that frame cannot be read, so its facts are reported as unknown, never as false.
+ * <p>Pagemap gives a frame number only if a PTE maps the frame. A page that is not mapped may still have a frame in the
+ * swap cache or the page cache. The flags of such a frame cannot be read, so they are reported as unknown, never as
+ * false.
  *
- * @param program the calls up to the {@code observe}
+ * @param program the program's calls, up to and including the {@code observe}
+ * @param state the page's bits from its PTE, pagemap and kpageflags. It also has the result of mincore(2), which is
+ *     called "resident"
  * @param descriptor the raw value of the page's PTE, or of its PMD mapping
  * @param frameOrSwapEntry as pagemap encodes it
- * @param order of the page's folio; negative if the kernel has no pagemap and kpageflags
+ * @param order the order of the page's folio; negative if the kernel lacks the files pagemap and kpageflags
  */
 public record ObservedPage(Program program, PageState state, long descriptor, long frameOrSwapEntry, long order) {
     private static final int SWAP_TYPE_MASK = 0x1f;
@@ -45,7 +49,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
             CallType.MUNMAP,
             CallType.DONTNEED);
 
-    /** The pages that a call, counted from 1, has reported. Each occurs once. */
+    /** The pages that the call with this number, counted from 1, has reported. No page is listed twice. */
     public static List<ObservedPage> of(Program program, Trace trace, int number) {
         long[] descriptors = trace.pageTables(number);
         long[] words = trace.pageStates(number);
@@ -57,7 +61,8 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         Map<Integer, ObservedPage> pages = new LinkedHashMap<>();
         for (int i = 0; i < states.size(); i++) {
             PageState state = states.get(i);
-            // A hugetlb page covers 2^order base pages, and the trace has one descriptor for each base page.
+            // A program on hugetlb counts in huge pages, whose order is its setting HUGETLB (otherwise 0). The trace
+            // has one descriptor for each base page.
             int firstBasePage = state.page() << program.setup().get(Arg.HUGETLB);
             RawPageState raw = RawPageState.nth(words, i);
             pages.putIfAbsent(
@@ -77,7 +82,10 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return state.has("swapped") && (frameOrSwapEntry & SWAP_TYPE_MASK) < SWAP_DEVICES;
     }
 
-    /** Whether the page may belong to the file, which can hold a frame or a swap slot without any PTE. */
+    /**
+     * Whether the page has an empty PTE, but may lie in a mapping of the program's file. The file can then hold the
+     * page's data in a frame or a swap slot.
+     */
     public boolean mayBeOnlyInFile() {
         // mincore(2) returns an error for an address without a VMA.
         boolean hasVma = state.resident() >= 0;
@@ -87,11 +95,16 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         // After an mremap, a mapping of the file may be anywhere.
         boolean mayHaveMoved = program.calls().stream().anyMatch(call -> call.type() == CallType.MREMAP);
         return program.calls().stream()
-                .filter(call -> call.is(Arg.MAP, "shared") || call.is(Arg.MAP, "private"))
+                .filter(ObservedPage::mapsFile)
                 .anyMatch(mmap -> mayHaveMoved || isInRangeOf(mmap));
     }
 
-    /** Whether the kernel has no pagemap and kpageflags. */
+    /** Whether a call is an mmap of the file. An anonymous mapping has {@code map=anon} instead. */
+    private static boolean mapsFile(Call call) {
+        return call.is(Arg.MAP, "shared") || call.is(Arg.MAP, "private");
+    }
+
+    /** Whether the kernel lacks the files pagemap and kpageflags. */
     private boolean lacksPagemap() {
         return order < 0;
     }
@@ -101,8 +114,9 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
     }
 
     /**
-     * Whether the swap cache or the page cache may have a frame that pagemap does not name. mincore(2) misses a frame
-     * that is not up to date: after fallocate(2), or during a read from swap.
+     * Whether the page is not mapped, but may have a frame in the swap cache or the page cache. mincore(2) finds such a
+     * frame only if it is up to date. So two more cases count: a frame that is still being read from swap, and a frame
+     * of the file, which fallocate(2) may have left uninitialised.
      */
     public boolean mayHaveUnmappedFrame() {
         boolean mayBeUnderRead = hasSwapEntry() && mayBeReadingSwap();
@@ -110,15 +124,16 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
     }
 
     /**
-     * Whether a read from swap may still be in progress. That takes one call that may swap a page out, and then a call
-     * that may start to read it back.
+     * Whether a read from swap may still be in progress. For that, a page must first have been swapped out, and a call
+     * must then have started to read it back.
      */
     private boolean mayBeReadingSwap() {
         if (program.setup().is(Arg.SWAP, "zram")) {
             return false; // zram reads synchronously
         }
-        // Under memory pressure, reclaim may run at any time. Without pressure, only a call such as pageout swaps pages
-        // out. Those calls are "invisible": they do not change what the program reads.
+        // A cgroup limit or a special RAM size can cause memory pressure, so reclaim may run at any time. Otherwise
+        // only calls such as pageout swap pages out. They are among the calls that are "invisible to the process",
+        // which means that they leave its data, tags and VMAs unchanged.
         boolean maybeSwappedOut = program.uses(Arg.LIMIT) || program.uses(Arg.RAM);
         for (Call call : program.calls()) {
             CallType type = call.type();
@@ -137,6 +152,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         if (lacksPagemap()) {
             ofPagemap.replaceAll((name, value) -> RunOutcome.UNKNOWN);
         }
+        // For small hugetlb pages, pagemap's "exclusive" bit is unreliable.
         if (!PageState.reportsSharing(program) && state.has("present")) {
             ofPagemap.put("exclusive", RunOutcome.UNKNOWN);
         }
@@ -155,8 +171,8 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
     }
 
     /**
-     * The facts of the page's frame. If {@code hasFrame} is false, the node and the order are given as
-     * {@link RunOutcome#NOTHING}.
+     * The facts of the page's frame. If {@code hasFrame} is false, the node and the order have the placeholder
+     * {@link RunOutcome#NOTHING}, which says that there is no value.
      */
     public Map<String, String> frameFacts(boolean hasFrame) {
         Map<String, String> facts = state.flagFacts();
@@ -166,7 +182,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return facts;
     }
 
-    /** The order of the folio that the page maps, as the value of a fact. */
+    /** The order of the folio that is mapped at this page, as the value of a fact. */
     public String mappedOrder() {
         if (lacksPagemap()) {
             return RunOutcome.UNKNOWN;
@@ -179,6 +195,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         if (state.node() >= 0) {
             return Long.toString(state.node());
         }
+        // move_pages(2) has returned an error. That is expected for the zero page and for a special PTE.
         return state.has("zero") || state.has("special") ? RunOutcome.NOTHING : RunOutcome.UNKNOWN;
     }
 }

@@ -17,16 +17,17 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The kernel's view of one page of a process, as a test program's call {@code observe} reports it. The oracles check
- * these states, and the search uses them to tell new situations from known ones.
+ * The kernel's view of one page of a process: its PTE, its pagemap entry and the flags of its frame. A test program
+ * reports these states with the call {@code observe}. pagetwin checks them for errors, and its search for bugs uses
+ * them to tell new situations from known ones.
  *
  * <p>Frame and swap slot numbers are left out, so states can be compared between runs and kernels. Each bit that is
- * kept has a name, so {@code has("young")} tests the PTE's access flag. The methods that return facts give such names
- * with their values, as in {@code young=yes}.
+ * kept has a name, so {@code has("young")} tests the PTE's access flag. A <em>fact</em> is such a name with its value,
+ * as in {@code young=yes}.
  *
  * @param mm the number of the process, from 0 for process A
  * @param page the number of the page, counted from the start of the address range that the program tests
- * @param pte the {@link PteSummary} of the entry that maps the page
+ * @param pte the permission and state bits of the entry that maps the page, as {@link PteSummary} extracts them
  * @param pagemap the bits of the page's entry in {@code /proc/PID/pagemap}
  * @param flags the bits of the page's frame in {@code /proc/kpageflags}
  * @param mapcount from {@code /proc/kpagecount}
@@ -36,6 +37,7 @@ import java.util.stream.Stream;
 public record PageState(int mm, int page, long pte, long pagemap, long flags, long mapcount, long resident, long node) {
     private static final NamedBits PTE = PteSummary.BITS;
 
+    /** The bits of a pagemap entry that are kept, each as name=position. */
     private static final NamedBits PAGEMAP =
             NamedBits.parse("present=63 swapped=62 file=61 guard=58 uffd-wp=57 exclusive=56 soft-dirty=55");
 
@@ -63,10 +65,13 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     private static final Set<String> IO_FLAGS = Set.of("locked", "writeback");
 
     /**
-     * The page states that call {@code callNumber} of a program, counted from 1, has reported. Empty unless it observed
-     * pages.
+     * Returns the page states that one call of a program has reported; empty if the call observed no pages.
+     *
+     * @param trace the record of one run of the program
+     * @param callNumber counted from 1
      */
     public static List<PageState> of(Program program, Trace trace, int callNumber) {
+        // The trace has a fixed number of words for each reported page, and the raw page table entries separately.
         long[] words = trace.pageStates(callNumber);
         long[] descriptors = trace.pageTables(callNumber);
         if (words == null || descriptors == null) {
@@ -97,9 +102,9 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     }
 
     /**
-     * Returns the pages whose states a call reports. An {@code observe} call normally reports three {@link #samples} of
-     * its range. With the argument {@code view=each}, it reports every page of the range. With any other {@code view},
-     * and for all other calls, the list is empty.
+     * Returns the pages whose states a call reports. An {@code observe} call normally reports the first, the middle and
+     * the last page of its range. With the argument {@code view=each}, it reports every page of the range. With any
+     * other {@code view}, and for all other calls, the list is empty.
      */
     public static List<Integer> pagesReportedBy(Call call) {
         if (call.is(Arg.VIEW, "each")) {
@@ -117,12 +122,14 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     }
 
     /**
-     * Whether {@code pagemap} and {@code smaps} reliably tell private pages from shared ones. They do not for hugetlb
-     * pages below PMD size. For these pages, the kernel's {@code hugetlb_pmd_shared()} reads a count that only PMD
-     * tables have, so the answer depends on what the PTE table's frame was used for before.
+     * Whether {@code pagemap} and {@code smaps} reliably tell private pages from shared ones. They are unreliable for
+     * hugetlb pages below PMD size, which a PTE table maps. The kernel's {@code hugetlb_pmd_shared()} treats that table
+     * as a PMD table, and reads its share count. A PTE table has no such count, so the function reads stale data.
      */
     static boolean reportsSharing(Program program) {
-        return !program.setup().has(Arg.HUGETLB) || program.setup().get(Arg.HUGETLB) >= MIN_PMD_ORDER;
+        boolean usesHugetlb = program.setup().has(Arg.HUGETLB);
+        int hugetlbOrder = program.setup().get(Arg.HUGETLB);
+        return !usesHugetlb || hugetlbOrder >= MIN_PMD_ORDER;
     }
 
     /**
@@ -182,8 +189,8 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     }
 
     /**
-     * Returns the bits of the page's PTE as facts. The raw descriptor is needed for a {@code PROT_NONE} page, whose
-     * bits {@link #pte} has dropped.
+     * Returns the bits of the page's PTE as facts. For a {@code PROT_NONE} page, {@link #pte} says only "not present".
+     * The bits are then taken from {@code descriptor}, the raw page table entry.
      */
     Map<String, String> pteFacts(long descriptor) {
         // The hardware PTE is invalid, although pagemap says that the page is present.

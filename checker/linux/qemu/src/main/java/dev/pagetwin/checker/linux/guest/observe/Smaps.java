@@ -10,29 +10,32 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Parses {@code /proc/PID/smaps} (see proc_pid_smaps(5)) for the VMAs in the <em>test range</em>, the addresses on
- * which a program's calls work. Addresses become page numbers within that range, so two kernels can be compared.
+ * which a test program works. Addresses become page numbers within that range, so two kernels can be compared.
  */
 final class Smaps {
-    /** The most pages that a program has. The executor's own mappings are further away. */
+    /** The largest size of the test range. The process's other mappings, such as its code, are further away. */
     private static final int MAX_PAGES = Arg.PAGES.max();
 
     /** The columns of the line that starts a VMA. */
     private static final int ADDRESSES = 0, PERMISSIONS = 1, OFFSET = 2, INODE = 4;
 
-    /** The observables that tell shared hugetlb pages from private ones. */
+    /** The keys in the result of {@link #parse} that tell shared hugetlb pages from private ones. */
     static final Set<String> HUGETLB_SHARING =
-            Set.of(observableName("Shared_Hugetlb"), observableName("Private_Hugetlb"));
+            Set.of(resultKey("Shared_Hugetlb"), resultKey("Private_Hugetlb"));
 
     private static final Set<String> ZEROS = Set.of("0", "0 kB");
 
-    /** The address of page 0, the size of a page, and the offset of page 0 in the file. */
+    /** The address of page 0, the size of a page, and the offset of page 0 in the file that the program maps. */
     private record TestRange(long address, long pageSize, long fileOffset) {
         static TestRange parse(String text) {
             String[] numbers = text.split(" ");
             return new TestRange(hex(numbers[0]), hex(numbers[1]), hex(numbers[2]));
         }
 
-        /** Describes a VMA in pages, such as {@code 0-3 rw-s at 2}. Returns null if it starts outside the range. */
+        /**
+         * Describes a VMA, given its first line in smaps. For example, {@code 0-3 rw-s at 2} means that pages 0 to 3
+         * map the file from its page 2 on. Returns null if the VMA starts outside the range.
+         */
         @Nullable
         String describe(String heading) {
             String[] columns = heading.split(" +");
@@ -51,19 +54,19 @@ final class Smaps {
 
     private Smaps() {}
 
-    private static String observableName(String field) {
+    private static String resultKey(String field) {
         return field + " in smaps";
     }
 
     /**
-     * Returns the values of each field for all VMAs in address order, such as {@code 4 kB / 0 kB} for
-     * {@code Rss in smaps}. A field that is 0 everywhere is left out. The key {@code maps} describes the VMAs
-     * themselves.
+     * Maps each field of smaps to its values in all VMAs, in address order. For example, with two VMAs the key
+     * {@code Rss in smaps} may have the value {@code 4 kB / 0 kB}. A field that is 0 everywhere is left out. The extra
+     * key {@code maps} has the bounds and permissions of the VMAs.
      *
-     * @param range the numbers of a {@link TestRange} in hexadecimal, as the executor reports them
+     * @param range the three numbers of a {@link TestRange} in hexadecimal, as the guest reports them
+     * @param lines the lines of smaps
      */
     static Map<String, String> parse(String range, List<String> lines) {
-
         Map<String, String> joined = new LinkedHashMap<>();
         valuesByField(TestRange.parse(range), lines).forEach((field, values) -> {
             if (!ZEROS.containsAll(values)) {
@@ -85,7 +88,8 @@ final class Smaps {
             if (startsVma(line)) {
                 inRange = testRange.describe(line) != null;
             } else if (line.endsWith(" kB")) {
-                totals.merge(ProcLine.key(line), inRange ? CounterFiles.number(ProcLine.value(line)) : 0, Long::sum);
+                long kilobytes = inRange ? CounterFiles.number(ProcLine.value(line)) : 0;
+                totals.merge(ProcLine.key(line), kilobytes, Long::sum);
             }
         }
         return totals;
@@ -102,7 +106,7 @@ final class Smaps {
                     fields.computeIfAbsent("maps", field -> new ArrayList<>()).add(vma);
                 }
             } else if (vma != null) {
-                fields.computeIfAbsent(observableName(ProcLine.key(line)), field -> new ArrayList<>())
+                fields.computeIfAbsent(resultKey(ProcLine.key(line)), field -> new ArrayList<>())
                         .add(ProcLine.value(line));
             }
         }

@@ -9,14 +9,15 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /**
- * One reading of a kernel's {@link LeakCounter}s, or the difference between two readings. A reading is taken when no
- * program runs and the kernel has settled, that is, has finished its deferred work.
+ * The resources that a kernel has in use, as one reading of the counters that can reveal a leak ({@link LeakCounter}).
+ * {@link #since} returns the difference between two readings in the same form. A reading is taken when no test program
+ * runs and the kernel has finished its deferred work.
  *
  * @param counters the value of each leak counter that the kernel has; those that identify a leak best come first
  * @param vmstat the count of each of the {@link #EVENTS}
  */
 public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
-    /** The events of {@code /proc/vmstat} that a summary reports. */
+    /** The events of {@code /proc/vmstat} whose counts are shown to the user in the summary of a test run. */
     public static final List<String> EVENTS = List.of("pgfault", "pswpout", "pswpin", "zswpout", "pgmigrate_success");
 
     /** Stands for the reading of a kernel that has crashed. */
@@ -25,9 +26,10 @@ public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
     /**
      * Reads the counters of a guest.
      *
-     * @param reader returns the text of the file with a path, which is empty if there is no such file
-     * @param console what the kernel printed while it settled, which names the counters that are negative
-     * @param pageSize the kernel's, in bytes
+     * @param reader takes a path and returns the file's text, or an empty string if there is no such file
+     * @param console the kernel's log from just before the reading. It has the true values of the negative counters,
+     *     which {@code /proc/vmstat} prints as 0
+     * @param pageSize the kernel's page size in bytes
      */
     public static Usage read(UnaryOperator<String> reader, String console, int pageSize) {
         CounterFiles files = new CounterFiles(reader, console);
@@ -40,8 +42,9 @@ public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
     }
 
     /**
-     * Whether a counter is that of a slab cache which the kernel declares reclaimable. Such a cache may grow until
-     * memory is short.
+     * Whether a counter belongs to a slab cache that the kernel declares reclaimable. Such a cache may grow until
+     * memory is short, so its growth is no leak. The caches that mm uses most, whose counters are "primary", never get
+     * this excuse.
      *
      * @throws GuestException if QEMU fails
      */
@@ -51,7 +54,7 @@ public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
                 && vm.read(CounterCatalog.reclaimableFlag(counter)).text().startsWith("1");
     }
 
-    /** Returns the {@link #driftSince} an earlier reading, and the events that have happened. */
+    /** Returns the changes since an earlier reading: the counters of {@link #driftSince}, and the new events. */
     public Usage since(Usage before) {
         Map<String, Long> events = new HashMap<>(vmstat);
         events.replaceAll((event, count) -> count - before.vmstat.getOrDefault(event, count));
@@ -59,13 +62,15 @@ public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
     }
 
     /**
-     * Returns the counters that have moved in a direction in which they must not keep moving. Each amount is positive.
+     * Returns the counters that have moved since an earlier reading, in a direction that suggests a leak. Each amount
+     * is positive: a fall is listed as the rise of the {@link LeakCounter#reversed} counter.
      */
     public Map<LeakCounter, Long> driftSince(Usage before) {
         Map<LeakCounter, Long> drift = new LinkedHashMap<>();
         counters.forEach((counter, value) -> {
             long change = value - before.counters.getOrDefault(counter, value);
-            // A sum with a subtracted term can be negative on a correct kernel.
+            // A negative value is suspicious for every type of counter, but only if the counter is a single number of
+            // the kernel. A difference of several numbers can be negative on a correct kernel.
             boolean belowZero = value < 0 && counter.terms().size() == 1;
             if (change > 0 && !counter.type().mayKeepRising()) {
                 drift.put(counter, change);

@@ -76,7 +76,7 @@ final class Apt {
         }
     }
 
-    /** The host's dpkg architecture name. */
+    /** The host's dpkg architecture name. {@code scratch} is a directory for temporary files. */
     static String hostArchitecture(Path scratch) {
         return new Subprocess("dpkg", "--print-architecture")
                 .run(scratch, Duration.ofMinutes(1))
@@ -84,7 +84,10 @@ final class Apt {
                 .strip();
     }
 
-    /** Downloads packages with their dependencies, and replaces a directory with what the installer keeps of them. */
+    /**
+     * Downloads packages with their dependencies, and unpacks them. The directory {@code target} is then replaced with
+     * the files that the installer picks.
+     */
     Fetched install(List<String> names, Path target, Installer installer) {
         List<PackageVersion> wanted = new ArrayList<>(withDependencies(names));
         // Messages name the first package of the list, so the first requested package is moved to the front.
@@ -93,8 +96,8 @@ final class Apt {
     }
 
     /**
-     * Downloads these versions without their dependencies, and replaces a directory with what the installer keeps of
-     * them. Messages name the first package.
+     * As {@link #install}, but downloads exactly these versions, without their dependencies. Messages name the first
+     * package.
      *
      * @throws SetupException if a package cannot be fetched or unpacked
      */
@@ -111,6 +114,8 @@ final class Apt {
             Directories.replaceAtomically(target, to -> installer.install(unpacked, to));
         });
         String more = wanted.size() == 1 ? "" : " and " + (wanted.size() - 1) + " more";
+        // "apt-cache madison" lists the archive of each version, such as trixie-security. suite.word() is the suite's
+        // name, such as trixie.
         String sources = query("apt-cache madison", List.of(main.name()));
         String archive = AptOutput.archiveName(sources, main.version(), /* fallback= */ suite.word());
         String line = main.name() + " " + main.version() + more + " from " + archive;
@@ -142,8 +147,8 @@ final class Apt {
     /** These packages and their transitive dependencies. */
     List<PackageVersion> withDependencies(List<String> names) {
         fetchPackageListsOnce();
-        Subprocess.Result plan = runApt("apt-get -q -s --no-install-recommends install", names, directory);
-        return AptOutput.installedPackages(plan.outputOrThrow(suite.word() + ": "));
+        Subprocess.Result simulation = runApt("apt-get -q -s --no-install-recommends install", names, directory);
+        return AptOutput.installedPackages(simulation.outputOrThrow(suite.word() + ": "));
     }
 
     /**
@@ -157,8 +162,9 @@ final class Apt {
     }
 
     /**
-     * Collects a package and the {@code linux-*} packages on which it depends, directly or not. Returns the newest
-     * version of each collected package whose name matches {@code names}. Empty if the package is unknown.
+     * Starts at the package {@code name}, and follows its dependencies on {@code linux-*} packages transitively. Of all
+     * these packages, returns those that match the pattern {@code names}, each in its newest version. The list is empty
+     * if {@code name} is unknown.
      */
     List<PackageVersion> withKernelDependencies(String name, Pattern names) {
         List<PackageVersion> found = new ArrayList<>();
@@ -219,15 +225,13 @@ final class Apt {
      * Returns the exception for a failed download, given apt's error line. The message names the suite and the mirror.
      */
     private SetupException notFetched(String reason) {
-        return failure(
-                suite.word() + " at "
-                        + mirror.sites(configuration.sharedDirectory()).main() + ": cannot be fetched, ",
-                reason);
+        String site = mirror.sites(configuration.sharedDirectory()).main();
+        return failure(suite.word() + " at " + site + ": cannot be fetched, ", reason);
     }
 
     /**
-     * Returns an {@link ExpiredList} if apt's error line says so, and otherwise a general exception. The message is
-     * {@code prefix} followed by that line.
+     * Returns an exception whose message is {@code prefix} followed by apt's error line. It is an {@link ExpiredList}
+     * if that line reports an expired package list.
      */
     static SetupException failure(String prefix, String errorLine) {
         String message = prefix + errorLine;

@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Writes the private configuration with which an {@link Apt} runs the host's apt for one suite and architecture. All of
- * apt's files are then in {@code directory}. Of the host's own apt state, only the proxy settings are used.
+ * Writes a private configuration for the host's apt, so that {@link Apt} can download packages without being root. The
+ * configuration is for one suite (a Debian release) and one architecture, and keeps all of apt's files in
+ * {@code directory}. Only the proxy settings are taken from the host's own configuration.
  */
 record AptConfiguration(Path directory, Suite suite, String architecture, Mirror mirror, Consumer<String> progress) {
     /** Creates apt's private directories and configuration files. */
@@ -39,7 +40,7 @@ record AptConfiguration(Path directory, Suite suite, String architecture, Mirror
         }
     }
 
-    /** The directory for what {@link Mirror} fetches once for all suites, such as Debian's keys. */
+    /** The directory for downloads that all suites share, such as Debian's keys. */
     Path sharedDirectory() {
         return directory.resolveSibling("shared");
     }
@@ -47,16 +48,14 @@ record AptConfiguration(Path directory, Suite suite, String architecture, Mirror
     /**
      * Returns a keyring with the keys of Debian bookworm (release 12), which sign everything that pagetwin fetches.
      *
-     * <p>The host's copy of Debian's keyring normally has these keys. The copy in Ubuntu 22.04 is too old, but it can
-     * verify the older release bullseye, whose keyring package does have the bookworm keys. So on such a host, a second
-     * {@code Apt} fetches that package from bullseye first.
+     * <p>The host's copy of Debian's keyring normally has these keys, but the copy in Ubuntu 22.04 is too old. That old
+     * copy can still verify the previous release, bullseye. The keyring package in bullseye has the bookworm keys. So
+     * on such a host, a second {@code Apt} first fetches that package from bullseye.
      */
     private Path keyring() throws IOException {
         Path hostKeys = mirror.keys(sharedDirectory());
-        // The host's keys suffice for bullseye itself, which also ends the recursion. A keyring has the bookworm keys
-        // if the word "bookworm" occurs in the binary file, in the name of a key.
-        if (suite == Suite.BULLSEYE
-                || Files.readString(hostKeys, StandardCharsets.ISO_8859_1).contains(Suite.BOOKWORM.word())) {
+        // The second Apt calls this method too, for bullseye. The host's keys suffice there, so the recursion ends.
+        if (suite == Suite.BULLSEYE || hasBookwormKeys(hostKeys)) {
             return hostKeys;
         }
         Path newer = sharedDirectory().resolve("newer-keys");
@@ -69,6 +68,11 @@ record AptConfiguration(Path directory, Suite suite, String architecture, Mirror
                                     Files.copy(Path.of(unpacked + "/" + Mirror.KEYRING), to.resolve("keys.gpg")));
         }
         return newer.resolve("keys.gpg");
+    }
+
+    /** A keyring is a binary file, but the names of its keys occur in it as plain text. */
+    private static boolean hasBookwormKeys(Path keyring) throws IOException {
+        return Files.readString(keyring, StandardCharsets.ISO_8859_1).contains(Suite.BOOKWORM.word());
     }
 
     /** Returns the lines of {@code apt.conf}. */

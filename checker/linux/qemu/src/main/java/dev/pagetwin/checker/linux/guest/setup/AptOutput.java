@@ -34,7 +34,10 @@ final class AptOutput {
                 .toList();
     }
 
-    /** The names of the {@code linux-*} packages in a description's line {@code Depends: NAME (VERSION), NAME}. */
+    /**
+     * Returns the {@code linux-*} packages that a package depends on, given its output of {@code apt-cache show}. For
+     * example, the line {@code Depends: kmod, linux-base (>= 4.3)} gives {@code linux-base}.
+     */
     static List<String> kernelDependencies(String description) {
         return description
                 .lines()
@@ -46,8 +49,9 @@ final class AptOutput {
     }
 
     /**
-     * The archive that has a version, such as {@code trixie-security}, in the output of {@code apt-cache madison}. Each
-     * line is {@code NAME | VERSION | URL ARCHIVE/COMPONENT ...}. Returns {@code fallback} if no line tells.
+     * Returns the Debian archive, such as {@code trixie-security}, that offers a version of a package. {@code output}
+     * is from {@code apt-cache madison}, whose lines are {@code NAME | VERSION | URL ARCHIVE/COMPONENT ...}. Returns
+     * {@code fallback} if no line names an archive for that version.
      */
     static String archiveName(String output, String version, String fallback) {
         for (String line : output.split("\n")) {

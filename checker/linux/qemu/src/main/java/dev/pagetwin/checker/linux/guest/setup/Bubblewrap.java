@@ -10,7 +10,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Fetches and tests bubblewrap ({@code bwrap}), the program that implements a {@link Sandbox}. */
+/**
+ * Fetches and tests bubblewrap ({@code bwrap}). pagetwin uses that program as a {@link Sandbox}, which limits the files
+ * that the build of an untrusted kernel can write.
+ */
 final class Bubblewrap {
     static final String PROGRAM = "bwrap";
 
@@ -20,15 +23,18 @@ final class Bubblewrap {
     private Bubblewrap() {}
 
     /**
-     * Returns advice for a host on which no bubblewrap works. An AppArmor profile is bound to a path, so a fetched
-     * bubblewrap has none.
+     * Returns advice for a host on which bubblewrap does not work. If AppArmor restricts user namespaces, the advice is
+     * to install the distribution's package. A copy that pagetwin has fetched cannot work there, because an AppArmor
+     * profile applies only to the path of the installed program.
+     *
+     * @param restriction the path of the sysctl, normally {@link #USER_NAMESPACE_SYSCTL}
      */
     static String advice(Path restriction) {
-        String profile = "AppArmor restricts user namespaces: as root, run apt-get install bubblewrap, and on Ubuntu"
+        String appArmor = "AppArmor restricts user namespaces: as root, run apt-get install bubblewrap, and on Ubuntu"
                 + " 24.04 also apt-get install apparmor-profiles && cp"
                 + " /usr/share/apparmor/extra-profiles/bwrap-userns-restrict /etc/apparmor.d &&"
                 + " systemctl reload apparmor; or, ";
-        return (isSet(restriction) ? profile : "") + "if you trust the code under test, give --no-sandbox";
+        return (isSet(restriction) ? appArmor : "") + "if you trust the code under test, give --no-sandbox";
     }
 
     private static boolean isSet(Path sysctl) {
@@ -39,7 +45,13 @@ final class Bubblewrap {
         }
     }
 
-    /** Throws {@link SetupException} unless a confined shell can write one directory, and not its neighbours. */
+    /**
+     * Tests the bubblewrap at {@code program}, and returns a sandbox that uses it. A shell in the sandbox tries to
+     * create a file in its own directory, in a read-only directory, and in their parent. Only the first file may
+     * appear.
+     *
+     * @throws SetupException if the test fails
+     */
     static Sandbox trial(Path program, Path scratch) {
         Sandbox sandbox = Sandbox.of(program.toString());
         Directories.withTemporary(scratch, directory -> {
@@ -57,7 +69,9 @@ final class Bubblewrap {
         return sandbox;
     }
 
-    /** Deletes a fetched bubblewrap that does not work, since it would hide the one that the user installs next. */
+    /**
+     * Deletes a fetched bubblewrap that does not work. Otherwise it would be preferred to one that the user installs.
+     */
     static void discard(Path directory) {
         try {
             Directories.delete(directory);
@@ -66,10 +80,11 @@ final class Bubblewrap {
         }
     }
 
+    /** Downloads Debian's bubblewrap into a directory, with its libraries and a script that starts it. */
     static Apt.Fetched fetch(Apt apt, Path directory) {
-        return apt.install(List.of("bubblewrap"), directory, (root, to) -> {
-            new BundledPrograms(root).copyWithLibraries(List.of("usr/bin/" + PROGRAM), to);
-            BundledPrograms.writeLauncher(to, PROGRAM, "");
+        return apt.install(List.of("bubblewrap"), directory, (unpacked, to) -> {
+            new BundledPrograms(unpacked).copyWithLibraries(List.of("usr/bin/" + PROGRAM), to);
+            BundledPrograms.writeLauncher(to, PROGRAM, /* options= */ "");
         });
     }
 }

@@ -15,20 +15,26 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Bundles executables of the packages unpacked in {@code root} with their loader and libraries, so that they run on any
- * distribution.
+ * Copies programs out of unpacked Debian packages, together with their dynamic loader and shared libraries. The copies
+ * then run on any distribution.
+ *
+ * @param root the directory into which the packages were unpacked
  */
 record BundledPrograms(Path root) {
-    /** A resolved library in the dynamic loader's listing. */
+    /**
+     * Matches a line of {@code ld.so --list}, such as {@code libc.so.6 => /lib/libc.so.6 (0x7f00)}. Group 1 is the
+     * path.
+     */
     private static final Pattern RESOLVED_LIBRARY = Pattern.compile("\\S+ => (.+) \\(0x[0-9a-f]+\\)");
 
-    /** The bundled dynamic loader. */
+    private static final String LOADER_NAME = "ld-linux-[a-z0-9-]+\\.so\\.\\d";
+
+    /** Finds the dynamic loader in the packages, such as {@code usr/lib/x86_64-linux-gnu/ld-linux-x86-64.so.2}. */
     Path loader() {
         try (Stream<Path> files = Files.find(
                 root.resolve("usr/lib"),
-                2,
-                (file, attributes) -> Directories.name(file).matches("ld-linux-[a-z0-9-]+\\.so\\.\\d")
-                        && attributes.isRegularFile())) {
+                /* maxDepth= */ 2,
+                (file, attributes) -> Directories.name(file).matches(LOADER_NAME) && attributes.isRegularFile())) {
             return files.sorted()
                     .findFirst()
                     .orElseThrow(() -> new SetupException(root + ": libc6's dynamic loader is missing"));
@@ -51,7 +57,10 @@ record BundledPrograms(Path root) {
                 .toList();
     }
 
-    /** Copies programs to {@code bin} and their libraries to {@code lib}. */
+    /**
+     * Copies programs, whose paths are relative to {@code root}, into {@code to/bin}. Their libraries and the loader go
+     * into {@code to/lib}.
+     */
     void copyWithLibraries(List<String> programs, Path to) throws IOException {
         Files.createDirectories(to.resolve("bin"));
         Files.createDirectories(to.resolve("lib"));
@@ -69,7 +78,13 @@ record BundledPrograms(Path root) {
         Files.copy(from.toRealPath(), to, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
     }
 
-    /** Writes the script that starts a program from {@link #copyWithLibraries}. {@code $here} is its directory. */
+    /**
+     * Writes a script that starts a program with the loader and libraries that {@link #copyWithLibraries} has put into
+     * {@code directory}.
+     *
+     * @param options empty, or extra arguments for the program with a leading space. They may use {@code $here}, which
+     *     the script sets to its own directory
+     */
     static void writeLauncher(Path directory, String program, String options) throws IOException {
         writeScript(
                 directory.resolve(program),
@@ -78,7 +93,7 @@ record BundledPrograms(Path root) {
                         + " \"$@\"");
     }
 
-    /** Writes a wrapper script. It should use {@code exec}, so that the program keeps the script's PID. */
+    /** Writes an executable shell script. If it starts a program, it should use {@code exec}, to keep the same PID. */
     static void writeScript(Path file, String... lines) throws IOException {
         Files.writeString(file, "#!/bin/sh\n" + String.join("\n", lines) + "\n");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));

@@ -17,11 +17,11 @@ import java.util.StringJoiner;
 /**
  * Finds, fetches and tests gcc and binutils for arm64, and compiles pagetwin's own C programs.
  *
- * <p>A fetched compiler is a set of unpacked Debian packages. Each of its tools is started by a small shell script,
- * which runs it with the packages' own loader and libraries, so it works on any distribution.
+ * <p>A fetched compiler is a set of unpacked Debian packages. Each of its tools has a <em>launcher</em>, a small shell
+ * script that runs the tool with the packages' own loader and libraries. So the tools work on any distribution.
  */
 final class Compiler {
-    private static final Duration LIMIT = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
     /** gcc's options for an executable without a C library. */
     static final List<String> FREESTANDING_OPTIONS =
             List.of("-O2", "-static", "-nostdlib", "-ffreestanding", "-fno-stack-protector", "-mgeneral-regs-only");
@@ -79,13 +79,13 @@ final class Compiler {
      */
     static String version(Path compiler, Path scratch) {
         StringJoiner versions = new StringJoiner(", ");
-        // The first options ask gcc for its version. The second make gcc ask the linker.
+        // gcc runs twice: first it prints its own version, and then it makes the linker print its version.
         for (List<String> options :
                 List.of(List.of("--version"), List.of("-nostdlib", "-o", "/dev/null", "-Wl,--version"))) {
             List<String> command = new ArrayList<>(List.of(compiler.toString()));
             command.addAll(options);
             String output = new Subprocess(command)
-                    .run(scratch, LIMIT)
+                    .run(scratch, TIMEOUT)
                     .outputOrThrow(compiler + ": does not tell its version, ");
             output.lines().findFirst().ifPresent(versions::add);
         }
@@ -97,7 +97,11 @@ final class Compiler {
         return directory.resolve("tools").resolve(PROGRAM);
     }
 
-    /** Throws {@link SetupException} unless this gcc and the binutils beside it work in the sandbox. */
+    /**
+     * Runs {@link #TRIAL_SCRIPT} in the sandbox to test this gcc and the binutils beside it, and returns these tools.
+     *
+     * @throws SetupException if a tool fails
+     */
     static Toolchain trial(Path gcc, Sandbox sandbox, Path scratch) {
         String prefix = gcc.toString().replaceFirst("gcc$", "");
         Directories.withTemporary(scratch, directory -> {
@@ -105,7 +109,7 @@ final class Compiler {
                     List.of("sh", "-ec", TRIAL_SCRIPT, prefix, Toolchain.FLAGS, String.join(" ", FREESTANDING_OPTIONS));
             new Subprocess(sandbox.writing(directory).wrap(command))
                     .inDirectory(directory)
-                    .run(scratch, LIMIT)
+                    .run(scratch, TIMEOUT)
                     .outputOrThrow(gcc + ": cannot build a kernel, ");
         });
         return new Toolchain(prefix, sandbox);
@@ -130,7 +134,7 @@ final class Compiler {
             new Subprocess(command)
                     .withEnvironment("TMPDIR", directory.toString())
                     .inDirectory(directory)
-                    .run(scratch, LIMIT)
+                    .run(scratch, TIMEOUT)
                     .outputOrThrow(output + ": cannot be compiled by " + compiler + ", ");
             Files.createDirectories(Directories.parent(output));
             Files.move(directory.resolve("output"), output, StandardCopyOption.ATOMIC_MOVE);
@@ -139,8 +143,8 @@ final class Compiler {
 
     /** Downloads and unpacks Debian's cross compiler and its dependencies. */
     static Apt.Fetched fetch(Apt apt, Path directory) {
-        return apt.install(List.of("gcc-aarch64-linux-gnu"), directory, (root, to) -> {
-            Files.move(root.resolve("usr"), to.resolve("usr"));
+        return apt.install(List.of("gcc-aarch64-linux-gnu"), directory, (unpacked, to) -> {
+            Files.move(unpacked.resolve("usr"), to.resolve("usr"));
             pruneAndWrap(to);
         });
     }
@@ -157,15 +161,16 @@ final class Compiler {
         }
         Path tools = Files.createDirectories(root.resolve("tools"));
         for (String tool : BINUTILS) {
-            writeLauncher(root, root.resolve("usr/bin/" + TRIPLET + tool), "", tools.resolve(TRIPLET + tool));
+            Path program = root.resolve("usr/bin/" + TRIPLET + tool);
+            writeLauncher(root, program, /* options= */ "", tools.resolve(TRIPLET + tool));
         }
-        // gcc itself starts cc1, collect2, as and ld, so they need launchers too. They go into the directory "start",
-        // where gcc looks for them because of its option -B below.
+        // gcc itself starts cc1, collect2, as and ld, so these need launchers too. The launchers go into the directory
+        // "start", and the option -B below makes gcc look there.
         Path start = Files.createDirectories(root.resolve("start"));
         for (Path file : Directories.filesBelow(root.resolve("usr"))) {
             String name = Directories.name(file).replace(TRIPLET, "");
             if (name.matches("cc1|collect2|as|ld")) {
-                writeLauncher(root, file, "", start.resolve(name));
+                writeLauncher(root, file, /* options= */ "", start.resolve(name));
             }
         }
         writeLauncher(
@@ -175,7 +180,12 @@ final class Compiler {
                 fetchedGccIn(root));
     }
 
-    /** Writes a script that runs a program with the bundled libraries, wherever the cache is moved. */
+    /**
+     * Writes the launcher of a program to the file {@code script}, in a subdirectory of {@code root}. The launcher sets
+     * {@code $root} from its own path, so it still works if {@code root} is moved.
+     *
+     * @param options empty, or extra arguments for the program with a leading space
+     */
     private static void writeLauncher(Path root, Path program, String options, Path script) throws IOException {
         BundledPrograms.writeScript(
                 script,

@@ -8,22 +8,27 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** Gives {@link Setup} an {@link Apt} for each Debian suite (release), and logs what they download. */
+/**
+ * Manages the downloads of Debian packages while pagetwin sets up its kernels and tools. It creates one {@link Apt}
+ * client for each suite (Debian release) and architecture, and logs what the clients download.
+ */
 final class DebianDownloads {
     private final KernelCache cache;
     private final Mirror mirror;
+    /** Receives the results, such as what was fetched. */
     private final Consumer<String> log;
+    /** Receives a message when a download starts. */
     private final Consumer<String> progress;
 
-    /** The archive's clients by suite and architecture, such as {@code trixie-arm64}. */
+    /** The clients, by suite and architecture, such as {@code trixie-arm64}. */
     private final Map<String, Apt> apts = new HashMap<>();
 
     /** The downloads so far, for {@link #reportTotal}. */
     private final List<Apt.Fetched> fetched = new ArrayList<>();
 
     /**
-     * The name of this run's own directory for apt. An apt process of a killed run may still be alive, and hold the
-     * lock of that run's directory.
+     * The name of the directory in which apt keeps its state. Each run of pagetwin has a new one, because a killed run
+     * may have left an apt process behind, which still holds the lock on the old directory.
      */
     private final String aptSession = UUID.randomUUID().toString();
 
@@ -54,7 +59,10 @@ final class DebianDownloads {
                         cache.aptDirectory().resolve(aptSession).resolve(name), suite, architecture, mirror, progress));
     }
 
-    /** Drops the apts, whose directories are valid only while the {@link SetupLock} is held. */
+    /**
+     * Forgets the clients. Their directories may be deleted once this process releases the {@link SetupLock}, its lock
+     * on the cache.
+     */
     void forgetApts() {
         apts.clear();
     }
@@ -66,11 +74,10 @@ final class DebianDownloads {
 
     void reportTotal() {
         long bytes = fetched.stream().mapToLong(Apt.Fetched::bytes).sum();
+        int packages = fetched.stream().mapToInt(Apt.Fetched::packages).sum();
         String downloads = fetched.isEmpty()
                 ? "nothing fetched, everything is cached"
-                : "fetched "
-                        + fetched.stream().mapToInt(Apt.Fetched::packages).sum() + " packages, "
-                        + Directories.megabytes(bytes);
+                : "fetched " + packages + " packages, " + Directories.megabytes(bytes);
         log.accept(downloads + "; " + cache.root() + " has "
                 + Directories.megabytes(Directories.totalBytes(cache.root())));
     }

@@ -19,20 +19,27 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Builds a guest's initramfs and disk images. An initramfs is cached under a hash of its inputs. */
+/**
+ * Builds the initramfs with which a QEMU guest boots, and the ext4 disk images inside it. An initramfs is cached under
+ * a hash of its inputs.
+ */
 record GuestFiles(KernelCache cache) {
-
     private static final String UUID = "70616765-7477-496e-8000-000000000001";
     /** Options of mke2fs that make its output reproducible. */
     private static final String REPRODUCIBLE_OPTIONS = "-q -F -U " + UUID + " -E root_owner=0:0,hash_seed=" + UUID;
 
-    /** With the features that {@link #archiveWithWorkDisk} selects, all metadata is at the start of the image. */
+    /**
+     * How much of the work disk's image is stored. The ext4 features that {@link #archiveWithWorkDisk} selects put all
+     * metadata into this first part, so the empty rest can be left out.
+     */
     private static final int WORK_DISK_METADATA_BYTES = 1 << 20;
 
     /**
-     * Returns the initramfs with an executor and the modules of a directory. Without mke2fs it has no disk image, and
-     * the guest then reports files on disk as a missing feature.
+     * Returns the path of an initramfs for running tests. If the host lacks mke2fs, the initramfs has no disk images,
+     * and the guest cannot test files on disk.
      *
+     * @param executor pagetwin's program that runs the tests in the guest. It becomes {@code /init}
+     * @param modules the directory with the kernel modules to include
      * @throws SetupException if a file cannot be read or written
      */
     Path initramfs(Path executor, Path modules) {
@@ -45,7 +52,8 @@ record GuestFiles(KernelCache cache) {
             members.put("init", Directories.readBytes(executor));
             Path mke2fs = mke2fs();
             List<String> digests = members.values().stream().map(Digest::of).toList();
-            String key = Digest.of(digests.toString(), mke2fs == null ? "" : Disk.description());
+            String diskOptions = mke2fs == null ? "" : Disk.description();
+            String key = Digest.of(digests.toString(), diskOptions);
             Path initramfs = cache.guestDirectory().resolve("initramfs-" + key);
             if (!Checksums.intact(initramfs)) {
                 AtomicFile.write(initramfs, pack(members, mke2fs));
@@ -71,7 +79,11 @@ record GuestFiles(KernelCache cache) {
         return archive.end();
     }
 
-    /** Starts an archive with the disk for a user's program. Without mke2fs it has none, and the guest uses a tmpfs. */
+    /**
+     * Starts an initramfs archive for running a user's own program in the guest. The archive holds the <em>work
+     * disk</em>, an empty ext4 image that becomes the program's working directory. If the host lacks mke2fs, the image
+     * is left out, and the guest uses a tmpfs instead.
+     */
     Cpio archiveWithWorkDisk() {
         Cpio archive = new Cpio();
         String arguments =
@@ -93,7 +105,10 @@ record GuestFiles(KernelCache cache) {
         return Files.isExecutable(system) ? system : Subprocess.findOnPath("mke2fs");
     }
 
-    /** Runs mke2fs, and returns the image. A fixed time, UUID and hash seed give the same bytes every time. */
+    /**
+     * Runs mke2fs in the directory {@code work}, and returns the path of the image. {@code image} is the file name that
+     * occurs in {@code arguments}. A fixed time, UUID and hash seed give the same bytes every time.
+     */
     private static Path makeFileSystem(String image, String arguments, Path mke2fs, Path work) {
         List<String> command = new ArrayList<>(List.of(mke2fs.toString()));
         command.addAll(List.of((REPRODUCIBLE_OPTIONS + " " + arguments).split(" ")));

@@ -7,13 +7,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Tells the user which packages have the programs that the host lacks. */
+/** Finds programs on the host's PATH, and tells the user which packages to install for the missing ones. */
 public final class HostPackages {
     /** The programs that kbuild runs. pagetwin does not fetch these. */
     public static final List<String> KBUILD =
             List.of("make", "gcc", "flex", "bison", "bc", "perl", "bash", "awk", "find", "setsid", "flock");
 
-    /** The packages of programs on all distributions. An unlisted program's package has the program's name. */
+    /**
+     * Maps a program to its package, where that is the same on all distributions. The three maps below add the cases of
+     * single distributions. If no map lists a program, its package has the same name as the program.
+     */
     private static final Map<String, String> EVERYWHERE = Map.of(
             "bwrap", "bubblewrap", "awk", "gawk", "find", "findutils", "setsid", "util-linux", "flock", "util-linux");
 
@@ -42,7 +45,7 @@ public final class HostPackages {
         return programs;
     }
 
-    /** One line that names the programs, and the command that installs them all. */
+    /** Returns one line of advice that names the missing programs, and the command that installs them all. */
     static String advice(List<String> programs) {
         String names = String.join(", ", programs)
                 .replace(Qemu.PROGRAM, Qemu.PROGRAM + " (" + Qemu.OLDEST_MAJOR_VERSION + " or newer, with plugins)");
@@ -56,6 +59,7 @@ public final class HostPackages {
     private static String packages(List<String> programs, Map<String, String> distribution) {
         return programs.stream()
                 .map(name -> distribution.getOrDefault(name, EVERYWHERE.getOrDefault(name, name)))
+                // The linker ld.lld is in the package lld. Either name may have a version suffix.
                 .map(name -> name.replace("ld.lld", "lld"))
                 .distinct()
                 .collect(Collectors.joining(" "));

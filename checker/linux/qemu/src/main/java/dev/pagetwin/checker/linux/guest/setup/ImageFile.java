@@ -12,8 +12,8 @@ import java.nio.file.Path;
 import java.util.zip.GZIPInputStream;
 
 /**
- * Reads the file of an arm64 kernel, whose header Documentation/arch/arm64/booting.rst describes. An image with an EFI
- * stub has a PE/COFF header too.
+ * Reads and validates the {@code Image} file of an arm64 kernel. Documentation/arch/arm64/booting.rst describes its
+ * header. An image with an EFI stub also has a PE/COFF header, which is used here to detect a truncated file.
  */
 final class ImageFile {
     /** The magic number {@code ARM\x64} in the header of an uncompressed image. */
@@ -25,6 +25,7 @@ final class ImageFile {
     // Byte offsets in the image's header.
     private static final int FLAGS_AT = 24;
     private static final int MAGIC_AT = 56;
+    /** The field that holds the offset of the PE/COFF header, or 0 if there is none. */
     private static final int PE_AT = 60;
 
     // Bits 1 and 2 of the flags give the page size.
@@ -41,7 +42,7 @@ final class ImageFile {
     private static final int SECTION_OFFSET_AT = 20;
     private static final int SECTION_BYTES = 40;
 
-    /** With 16K pages a huge page has 32 MB instead of 2 MB, so a guest needs this much more memory in each node. */
+    /** With 16K pages a huge page has 32 MB instead of 2 MB, so a guest needs this much more RAM in each NUMA node. */
     private static final int EXTRA_MEGABYTES_FOR_16K_PAGES = 384;
 
     private ImageFile() {}
@@ -72,8 +73,9 @@ final class ImageFile {
     }
 
     /**
-     * Returns the extra megabytes that an image needs for its page size. With 16K pages a PMD-sized huge page has 32
-     * MB, and a test program may hold twenty huge pages.
+     * Returns how many extra megabytes of RAM a guest needs in each NUMA node because of this kernel's page size. That
+     * is 0, unless the pages have 16K. A PMD-sized huge page then has 32 MB, and a test program may hold twenty of
+     * them.
      */
     static int extraMegabytesForPageSize(Path image) {
         try (InputStream in = Files.newInputStream(image)) {
@@ -85,16 +87,21 @@ final class ImageFile {
         }
     }
 
-    /** The image size in bytes according to its PE/COFF headers; 0 if it has none. */
+    /**
+     * The image's size in bytes according to its PE/COFF header: the end of its last section. 0 without that header.
+     */
     private static long declaredLength(byte[] image) {
         int header = (int) readUnsigned(image, PE_AT, Integer.BYTES);
+        if (header <= 0) {
+            return 0;
+        }
+        // The PE/COFF header is followed by the "optional header", and then by a table of section headers.
         int sections = (int) readUnsigned(image, header + PE_SECTION_COUNT_AT, Short.BYTES);
-        int sectionTable =
-                header + PE_HEADER_BYTES + (int) readUnsigned(image, header + PE_OPTIONAL_SIZE_AT, Short.BYTES);
-        long end = 0;
-        boolean hasPeHeader = header > 0;
+        int optionalHeaderBytes = (int) readUnsigned(image, header + PE_OPTIONAL_SIZE_AT, Short.BYTES);
+        int sectionTable = header + PE_HEADER_BYTES + optionalHeaderBytes;
         int endOfTable = sectionTable + sections * SECTION_BYTES;
-        for (int at = sectionTable; hasPeHeader && at < endOfTable; at += SECTION_BYTES) {
+        long end = 0;
+        for (int at = sectionTable; at < endOfTable; at += SECTION_BYTES) {
             long size = readUnsigned(image, at + SECTION_SIZE_AT, Integer.BYTES);
             long offset = readUnsigned(image, at + SECTION_OFFSET_AT, Integer.BYTES);
             end = Math.max(end, offset + size);

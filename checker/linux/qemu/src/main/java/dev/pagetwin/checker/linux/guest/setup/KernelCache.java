@@ -12,19 +12,20 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The cache directory for kernels, QEMU, a cross compiler and derived files. {@code pagetwin linux setup} can recreate
- * it. Nothing outside it is written.
+ * Knows the layout of pagetwin's cache directory, which holds kernels, QEMU, a cross compiler and files built from
+ * them. The command {@code pagetwin linux setup} can recreate the cache, and writes nothing outside it. A process that
+ * changes the cache holds the {@link SetupLock}.
  */
 public record KernelCache(Path root) {
     /**
-     * The cache in a directory, which need not exist yet. Symbolic links are resolved.
+     * Returns the cache in a directory, which need not exist yet. Symbolic links in the path are resolved.
      *
-     * @throws SetupException if that fails
+     * @throws SetupException if the path cannot be resolved
      */
     public static KernelCache at(Path root) {
         try {
-            // The sandbox mounts directories under the given paths. It finds its working directory only if these paths
-            // contain no symbolic links.
+            // Compilers run in a sandbox, which mounts directories of the cache under their own paths. If such a path
+            // contained a symbolic link, the sandbox would not find its working directory.
             return new KernelCache(root.toFile().getCanonicalFile().toPath());
         } catch (IOException e) {
             throw Directories.cannotWrite(root, e);
@@ -40,7 +41,7 @@ public record KernelCache(Path root) {
         return at(CacheRoot.standard());
     }
 
-    /** The stock kernels (Debian's prebuilt kernels) that are set up, the oldest first. */
+    /** The stock kernels (Debian's prebuilt kernels) in the cache, the oldest version first. */
     public List<KernelImage> kernels() {
         return Directories.subdirectories(root.resolve("kernels")).stream()
                 .filter(directory -> Files.isRegularFile(directory.resolve("release")))
@@ -55,7 +56,7 @@ public record KernelCache(Path root) {
     }
 
     /**
-     * Returns a stock kernel that is set up.
+     * Returns the stock kernel with this name, such as {@code 6.12}.
      *
      * @throws SetupException if the cache does not have it
      */
@@ -78,7 +79,7 @@ public record KernelCache(Path root) {
         return host;
     }
 
-    /** The directory for failures that may be security bugs. It may not exist yet. */
+    /** The directory for saved test failures that may be security bugs, and so stay private. It may not exist yet. */
     public Path privateDirectory() {
         return root.resolve("private");
     }
@@ -88,12 +89,12 @@ public record KernelCache(Path root) {
         return root.resolve("setup");
     }
 
-    /** The parent of apt's private directories. Like {@link #scratch}, it belongs to the holder of the lock. */
+    /** The directory below which apt keeps its state. Only the process that holds the lock may use it. */
     Path aptDirectory() {
         return root.resolve("apt");
     }
 
-    /** The directory of the compiled plugins and executors, and of the initramfs files. */
+    /** The directory of the initramfs files, and of pagetwin's compiled C programs for QEMU and the guest. */
     Path guestDirectory() {
         return root.resolve("guest");
     }
@@ -103,7 +104,10 @@ public record KernelCache(Path root) {
         return root.resolve("own");
     }
 
-    /** The directories that are garbage whenever nobody holds the {@link SetupLock}. */
+    /**
+     * The directories that may be deleted whenever nobody holds the {@link SetupLock}. They include the half-written
+     * directories that a killed process has left behind.
+     */
     List<Path> temporaryDirectories() {
         List<Path> temporary = new ArrayList<>(List.of(scratch(), aptDirectory()));
         for (Path parent : List.of(root, root.resolve("kernels"), guestDirectory(), ownKernelsDirectory())) {

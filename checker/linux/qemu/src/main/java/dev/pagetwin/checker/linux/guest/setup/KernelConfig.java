@@ -9,8 +9,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Checks a kernel's config for the options that tests need. The resource {@code kernel.config} lists them in groups.
- * The heading of each group, a comment line, says what is lost without it.
+ * Checks a kernel's config for the options that tests need. The resource {@code kernel.config} lists these options in
+ * groups, which blank lines separate. A group's heading is a comment line that says what happens if an option is
+ * missing. For example, {@code # SKIP KSM} means that KSM is not tested, and {@code # required} that nothing is.
  */
 public final class KernelConfig {
     private static final String FILE = "kernel.config";
@@ -34,7 +35,7 @@ public final class KernelConfig {
 
     private KernelConfig() {}
 
-    /** A sufficient config fragment, for {@code scripts/kconfig/merge_config.sh}. */
+    /** The text of {@code kernel.config}: a fragment for {@code merge_config.sh} that is enough for the tests. */
     public static String enough() {
         return Resource.text(KernelConfig.class, FILE);
     }
@@ -50,20 +51,21 @@ public final class KernelConfig {
                 .dropWhile(line -> !line.equals("# " + REQUIRED_HEADING))
                 .skip(1)
                 .takeWhile(line -> !line.isEmpty())
-                .map(line -> line.replaceFirst("=.*", ""))
+                .map(KernelConfig::optionName)
                 .toList();
     }
 
-    /** Returns the options that the text of a config lacks, grouped by the feature that needs them. */
+    /** Returns the options that the text of a config lacks, grouped as in {@code kernel.config}. */
     public static List<MissingOptions> missing(String config) {
         Set<String> enabled = config.lines()
                 .filter(line -> line.matches("CONFIG_\\w+=[ym]"))
-                .map(line -> line.replaceFirst("=.*", ""))
+                .map(KernelConfig::optionName)
                 .collect(Collectors.toSet());
         Map<String, List<String>> lacking = new LinkedHashMap<>();
+        // A blank line resets the heading to "". The options of a group without a heading are not checked.
         String heading = "";
         for (String line : enough().lines().toList()) {
-            String option = line.replaceFirst("=.*", "");
+            String option = optionName(line);
             if (!line.startsWith("CONFIG_")) {
                 heading = line.replaceFirst("^# ", "");
             } else if (!heading.isEmpty() && !enabled.contains(option)) {
@@ -73,5 +75,10 @@ public final class KernelConfig {
         return lacking.entrySet().stream()
                 .map(group -> new MissingOptions(group.getKey(), group.getValue()))
                 .toList();
+    }
+
+    /** Turns a line such as {@code CONFIG_KSM=y} into {@code CONFIG_KSM}. */
+    private static String optionName(String line) {
+        return line.replaceFirst("=.*", "");
     }
 }
