@@ -29,6 +29,7 @@ import java.util.Set;
  * @param corpus the results so far, which all sources share
  * @param starts the initial states of the folio under test. Together they cover each valid pair of properties.
  * @param seeds transitions that are known to enter a changed function. Each is given as the state after its call.
+ * @param counterexamples the files to replay
  * @param dice the random generator, from which each source splits off a generator of its own
  */
 public record SearchPlan(
