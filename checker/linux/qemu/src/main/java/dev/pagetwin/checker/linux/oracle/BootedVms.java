@@ -12,28 +12,31 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The booted VMs of one {@link Runner}, and what the snapshot of the current VM holds.
+ * Keeps the VMs in which one {@link Runner} runs its test programs, and remembers what the latest snapshot holds.
  *
- * <p>Some settings, such as the number of CPUs, are fixed at boot. So the setup of the latest program selects the
- * <i>current</i> VM, which is booted when it is first used. A VM can go back to its initial state, right after the
- * boot, and to one snapshot.
+ * <p>Each program begins with a <i>setup</i>, which holds its settings. Some settings, such as the number of CPUs, are
+ * fixed at boot, so different programs may need different VMs. The <i>current</i> VM is the VM that suits the latest
+ * program. It is booted when it is first used.
+ *
+ * <p>A VM can go back to its initial state, right after the boot, and to one snapshot. A snapshot is taken either after
+ * some programs have ended, or while a program is paused between two calls.
  */
 final class BootedVms {
     /**
-     * The most VMs that stay booted. With two VMs, shrinking can try a setup that needs another VM, and then return to
-     * the first VM without a boot.
+     * The most VMs that stay booted. While a failing program is shrunk, a variant of it may need a second VM. Keeping
+     * two VMs avoids a boot on the way back to the first.
      */
     private static final int MAX_VMS = 2;
 
     private final Vm.Image image;
 
-    /** The runner's coverage, to which each boot adds. */
+    /** The kernel instructions that have run. The set belongs to the runner, and each boot adds to it. */
     private final BitSet coverage;
 
-    /** The runner's {@link Runner#errorsBetweenPrograms}, to which each boot adds. */
+    /** The errors of our init process in the guest that belong to no test program. Also shared with the runner. */
     private final Set<ExecutorError> errorsBetweenPrograms;
 
-    /** The VMs by their {@link Runner#bootSettings}, with the least recently used first. */
+    /** The VMs by the settings that they were booted with. The least recently used VM comes first. */
     private final Map<Call, Vm> vms = new LinkedHashMap<>();
 
     /** The setup of the latest program, which selects the current VM. */
@@ -42,7 +45,7 @@ final class BootedVms {
     /** The programs that had run to their end when the snapshot was taken; empty if there is no such snapshot. */
     private List<Program> snapshotPrograms = List.of();
 
-    /** The outcome of the program that is paused in the snapshot, or null. */
+    /** The result so far of the program that is paused in the snapshot; null if there is no such pause to reuse. */
     private @Nullable Outcome pausedOutcome;
 
     /** The kernel's symbols; null until they are first needed. */
@@ -115,14 +118,15 @@ final class BootedVms {
     /**
      * Takes a snapshot of a paused program.
      *
-     * @param reusableOutcome what {@link #outcomePausedInSnapshot} returns from now on
+     * @param reusableOutcome the result of the program up to the pause; null if a later run of the same program must
+     *     not reuse this snapshot
      */
     void saveSnapshotOfPause(@Nullable Outcome reusableOutcome) {
         current().save();
         pausedOutcome = reusableOutcome;
     }
 
-    /** The outcome of the program that is paused in the snapshot, or null. */
+    /** The result so far of the program that is paused in the snapshot; null if there is no such pause to reuse. */
     @Nullable
     Outcome outcomePausedInSnapshot() {
         return pausedOutcome;
@@ -142,7 +146,7 @@ final class BootedVms {
         return cached;
     }
 
-    /** Gives all VMs back to the image. */
+    /** Releases all VMs. The image closes them, or keeps them for reuse. */
     void releaseAll() {
         vms.forEach(image::release);
         vms.clear();

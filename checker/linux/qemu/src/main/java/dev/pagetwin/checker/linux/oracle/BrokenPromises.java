@@ -16,16 +16,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Splits a failing test of a {@link Promise} into separate bugs. A promise is a documented guarantee of the kernel, and
  * its test is a program of independent calls. Each call checks the promise under different circumstances.
  *
- * <p>A run is judged only up to its first failure, so this class runs the remaining calls again until none fails. It
- * also simplifies each failing call. For example, if synchronous tag checks are broken, the calls that test them after
- * a fork and under a tracer fail too. All these calls simplify to the same call.
+ * <p>A run is judged only up to its first failure. So this class runs the calls after the failing call again, until
+ * they all pass.
+ *
+ * <p>It also simplifies each failing call. For example, if synchronous tag checks are broken, the call that tests them
+ * after a fork fails, and so does the call that tests them under a tracer. Both simplify to the same plain call.
  */
 public final class BrokenPromises {
     private BrokenPromises() {}
 
     /**
-     * Returns a failing outcome for each different failure in the program of an outcome; none if it has passed.
+     * Returns one failing outcome for each different failure of a test program. The list is empty if the test passes.
      *
+     * @param first the outcome of the test's first run
      * @throws GuestException if QEMU fails
      */
     public static List<Outcome> separate(Runner runner, Outcome first) {
@@ -35,7 +38,8 @@ public final class BrokenPromises {
         // Repeats until a run passes, or fails in another way than by a broken promise.
         for (Symptom symptom = Symptom.of(outcome); symptom != null; symptom = Symptom.of(outcome)) {
             Program program = outcome.program();
-            if (symptoms.add(symptom)) {
+            boolean isNewSymptom = symptoms.add(symptom);
+            if (isNewSymptom) {
                 failing.add(simplify(runner, outcome, symptom));
             }
             int failingIndex = outcome.judgedCalls(); // all calls before it have passed
@@ -43,13 +47,14 @@ public final class BrokenPromises {
                     program.calls().subList(failingIndex + 1, program.calls().size());
             outcome = runner.run(new Program(program.setup(), laterCalls));
         }
+        // The last run may have failed in another way, for example by a crash.
         if (outcome.failure() != null) {
             failing.add(outcome);
         }
         return failing;
     }
 
-    /** A broken promise, and the bits of the result that are wrong. */
+    /** A broken promise, and the bits in which the call's result differs from the expected result. */
     private record Symptom(String promise, long wrongBits) {
         /** Returns null unless the outcome's only failure is a broken promise. */
         static @Nullable Symptom of(Outcome outcome) {
@@ -57,11 +62,12 @@ public final class BrokenPromises {
             if (failure == null || failure.kind() != Failure.Kind.BROKEN_PROMISE || outcome.hasCrashed()) {
                 return null;
             }
-            Violation.Mismatch result = failure.mismatch();
-            if (result == null) {
+            Violation.Mismatch wrongResult = failure.mismatch();
+            if (wrongResult == null) {
                 return null;
             }
-            long wrongBits = result.found() ^ result.allowed().get(0);
+            long expected = wrongResult.allowed().get(0);
+            long wrongBits = wrongResult.found() ^ expected;
             return new Symptom(failure.subject(), wrongBits);
         }
     }
@@ -71,6 +77,7 @@ public final class BrokenPromises {
         Call failingCall = outcome.program().calls().get(outcome.judgedCalls());
         for (Call call : simplerCalls(failingCall)) {
             Program program = new Program(outcome.program().setup(), List.of(call));
+            // Skip a variant for which the specification defines no result.
             boolean isDefinedBySpecification = program.withoutUndefinedCalls().equals(program);
             if (!isDefinedBySpecification) {
                 continue;
@@ -85,8 +92,19 @@ public final class BrokenPromises {
     }
 
     /**
-     * Returns the variants of a call that each drop or simplify one circumstance, such as the use of PSTATE.TCO (the
-     * bit that overrides tag checks). {@code ACROSS} names an event, such as a fork, that the promise must survive.
+     * Returns the variants of a call that each drop or simplify one circumstance. The circumstances are these
+     * arguments:
+     *
+     * <ul>
+     *   <li>{@code ACROSS}: an event, such as a fork or a signal handler, that the thread's settings must survive;
+     *   <li>{@code TCO}: PSTATE.TCO is set, which turns tag checks off;
+     *   <li>{@code STORE_ONLY}: only stores have their tags checked;
+     *   <li>{@code PREFERRED}: the CPU's preferred tag check mode;
+     *   <li>{@code SHOW}: what the call returns, such as the ptrace regset or the result of prctl() ("control");
+     *   <li>{@code CHECKS}: the tag check modes that the thread asks for.
+     * </ul>
+     *
+     * <p>The value 0 is the default of each argument.
      */
     private static List<Call> simplerCalls(Call call) {
         List<Call> calls = new ArrayList<>();
@@ -96,7 +114,7 @@ public final class BrokenPromises {
             }
         }
         if (call.is(Arg.ACROSS, "handler")) {
-            // A signal handler starts without TCO, so the two cancel out.
+            // A signal handler starts with TCO clear. Dropping only the handler would leave TCO set, so drop both.
             calls.add(call.with(Arg.ACROSS, 0).with(Arg.TCO, 0));
         }
         if (call.is(Arg.SHOW, "regset")) {

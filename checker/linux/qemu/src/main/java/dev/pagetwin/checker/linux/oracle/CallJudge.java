@@ -21,8 +21,11 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Judges the trace of one program, step by step, up to the first failure. A step is one call, or calls that race. For
- * each step:
+ * Judges what a real kernel has done in one run of a test program, up to the first failure. The program has a
+ * <i>setup</i>, which applies its settings, and then calls, such as mmap or a store. The <i>executor</i>, our program
+ * in the guest, makes the calls, and a {@link Trace} holds their results.
+ *
+ * <p>The calls are judged step by step. A step is one call, or several calls that race. For each step:
  *
  * <ol>
  *   <li>{@link SyscallOracle}, the specification of the system calls, checks the results, data, MTE tags and signals
@@ -32,13 +35,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>If a step cannot be judged, for example because the OOM killer has ended a process, the run is <i>abandoned</i>:
- * it neither passes nor fails. The <i>executor</i> is our program in the guest that makes the calls.
+ * it neither passes nor fails.
  *
- * <p>A search pauses a program and continues it with many different calls. So the judgement of a paused trace is cached
- * as a {@link Prefix}, and only the new steps are judged.
+ * <p>The search for bugs pauses a program after some calls, and then tries many different continuations. To avoid
+ * judging the same first steps each time, their judgement is cached as a {@link Prefix}.
  */
 final class CallJudge {
-    /** The number under which a trace has the result of the program's setup, which applies its settings. */
+    /** The setup is call 0 in a trace. The program's calls are numbered from 1. */
     private static final int SETUP_CALL = 0;
 
     private static final int SIGKILL = 9;
@@ -113,7 +116,7 @@ final class CallJudge {
             if (!trace.errors().isEmpty()) {
                 return abandonedByExecutor();
             }
-            // Add a hint for a common cause: the largest hugetlb pages do not fit into the default RAM.
+            // Add a hint for a common cause: the program asks for the largest hugetlb pages, but not for more RAM.
             boolean needsRam = program.setup().get(Arg.HUGETLB) == Arg.HUGETLB.max() && !program.uses(Arg.RAM);
             String error = setup == null ? "" : " (" + Errno.text(setup.seen().result()) + ")";
             return abandoned("the kernel refused the setup" + error + (needsRam ? "; it needs ram=gigantic" : ""));
@@ -136,8 +139,8 @@ final class CallJudge {
 
     /** Returns the outcome if the judgement ends at this step, or null if the step has passed. */
     private @Nullable Outcome judgeStep(Step step) {
-        // An UNCHECKED program may make calls that the specification does not define, so its results are not judged.
-        // But a failed fork must end the run, since later calls need the child.
+        // The setting UNCHECKED lets a program make calls that the specification does not define, so their results are
+        // not judged. But a failed fork must still end the run, since later calls need the child.
         if (program.setup().has(Arg.UNCHECKED) && hasFailedFork(step)) {
             return abandoned("fork failed");
         }
@@ -170,7 +173,7 @@ final class CallJudge {
     private @Nullable Outcome judgePageTables(Step step, SyscallOracle oracle) {
         PageTables before = passed.tables();
         if (before != null) {
-            // For the statistics only: a read tests a different invariant for each state that the page's PTE was in.
+            // For the statistics only. Which invariant a read tests depends on the state of the PTE before the read.
             before.countInvariantsTestedBy(step.first(), this::countCheck);
         }
         // The raw page table entries of the process that has made the step's first call; null if they are not to be
@@ -189,7 +192,8 @@ final class CallJudge {
             return failed(paging);
         }
         int calls = passed.calls() + step.calls().size();
-        // The specification cannot follow the VMAs of an unchecked program, so its page tables are not kept.
+        // The specification does not know the VMAs of an UNCHECKED program. Without VMAs, the page tables are of no use
+        // for the next step.
         boolean knowsVmas = !program.setup().has(Arg.UNCHECKED);
         passed = new Prefix(passed.steps() + 1, calls, oracle, knowsVmas ? after : null);
         return null;
@@ -200,7 +204,7 @@ final class CallJudge {
         return passed.calls() + 1;
     }
 
-    /** Counts one check of an invariant, unless an earlier part of a paused trace has counted it already. */
+    /** Counts one check of an invariant. Calls before the last pause are left out, since they were counted already. */
     private void countCheck(String invariant) {
         if (nextCallNumber() >= trace.firstCall()) {
             checksMade.merge(invariant, 1L, Long::sum);
@@ -208,8 +212,8 @@ final class CallJudge {
     }
 
     /**
-     * Whether a fork in this step has failed. This looks at all calls of the step, even after a call without a result.
-     * A failed fork ends the calling process, so a racing call of another thread may never return.
+     * Whether a fork in this step has failed. A call without a result does not end the search for such a fork: a failed
+     * fork ends the calling process, which may be the very reason why a racing call has no result.
      */
     private boolean hasFailedFork(Step step) {
         for (int i = 0; i < step.calls().size(); i++) {
@@ -231,7 +235,7 @@ final class CallJudge {
         if (shortage != null) {
             return abandoned(shortage);
         }
-        // Some calls exist only to test a promise, that is, one documented guarantee of the kernel.
+        // Some calls exist only to test a "promise", which is one documented guarantee of the kernel.
         Promise promise = Promise.testedBy(call);
         if (promise != null) {
             String message = violation.getMessage() + ". The promise: " + promise.text();
@@ -260,6 +264,7 @@ final class CallJudge {
         if (program.uses(Arg.HUGETLB) && call.type() == CallType.MMAP && mismatch.found() == ENOMEM) {
             return "the hugetlb pool ran out";
         }
+        // LIMIT is a cgroup's memory limit, and IO_ERRORS makes swap I/O fail.
         if (program.uses(Arg.LIMIT) || program.uses(Arg.IO_ERRORS)) {
             return "a call failed for good after an injected failure";
         }
@@ -271,11 +276,12 @@ final class CallJudge {
      * explanation. In all other cases it is abandoned.
      */
     private Outcome judgeMissingResult() {
-        // After an error of its own, a process of the executor exits with a special code, which is no bug of the
-        // kernel. A wait status has the exit code in its second byte.
+        // When the executor hits an error in its own work, its process exits with a special code. That death is no bug
+        // of the kernel. A wait status has the exit code in its second byte.
         boolean exitedAfterError = trace.waitStatus() == (Protocol.EXIT_AFTER_ERROR << Byte.SIZE);
         boolean diedUnexpectedly = trace.end() == Trace.End.DIED && !exitedAfterError;
-        if (!trace.errors().isEmpty() && !diedUnexpectedly) {
+        boolean executorHadError = !trace.errors().isEmpty();
+        if (executorHadError && !diedUnexpectedly) {
             return abandonedByExecutor();
         }
         if (trace.end() != Trace.End.DIED) {
@@ -294,7 +300,7 @@ final class CallJudge {
         return new Outcome(program, trace, passed.calls(), List.of(failure), /* whyAbandoned= */ null);
     }
 
-    /** After an error of the executor, the calls may not have done what the program says. */
+    /** Abandons the run because of an error in the executor's own work: the calls may not have been made as written. */
     private Outcome abandonedByExecutor() {
         return abandoned(trace.errors().get(0).toString());
     }

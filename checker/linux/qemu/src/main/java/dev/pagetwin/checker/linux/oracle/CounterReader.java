@@ -10,15 +10,18 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Reads the leak counters once, from the guest's files in /proc and /sys. Reading such a file runs kernel code, so it
- * can return an error or crash the kernel. After a crash, no further file is read.
+ * Takes one reading of a guest's <i>leak counters</i>: the numbers in /proc and /sys that keep growing if the kernel
+ * leaks, such as the objects in a slab cache. Reading such a file runs kernel code, so the read can return an error or
+ * crash the kernel. After a crash, no further file is read.
  */
 final class CounterReader {
-    /** The cost of reading the counters, in the unit of {@link Runner#cost()}. */
+    /** The work that one reading adds to {@link Runner#cost()}: as much as 30 average calls of a test program. */
     private static final int READING_COST = 30;
 
     private final Runner runner;
     private final List<ExecutorError> errors = new ArrayList<>();
+
+    /** The crash during this reading, or null. */
     private @Nullable Failure crash;
 
     CounterReader(Runner runner) {
@@ -26,9 +29,10 @@ final class CounterReader {
     }
 
     /**
-     * Undoes the last program's settings, lets the kernel finish its deferred work, and reads the counters.
+     * Undoes the settings of the last test program, lets the kernel finish its deferred work ("settle"), and reads the
+     * counters.
      *
-     * @param neutralSetup the setup that undoes the settings. It is run as a program without calls
+     * @param neutralSetup the settings to go back to. They are applied by running a test program that has no calls
      */
     static CounterReading settleAndRead(Runner runner, Call neutralSetup) {
         runner.addCost(READING_COST);
@@ -55,7 +59,11 @@ final class CounterReader {
         return reading;
     }
 
-    /** Returns the counters, or the crash. The caller must collect the {@link #errors}. */
+    /**
+     * Returns the counters, or the crash. Afterwards the caller must collect the {@link #errors()}.
+     *
+     * @param recentConsole what the kernel has printed during its deferred work
+     */
     CounterReading read(String recentConsole) {
         Usage usage = Usage.read(this::textOf, recentConsole, runner.vm().pageSize());
         return crash == null ? CounterReading.of(usage) : CounterReading.ofCrash(crash);
@@ -66,6 +74,7 @@ final class CounterReader {
         return errors;
     }
 
+    /** Returns the contents of a file of the guest, and records any error or crash. Empty after an earlier crash. */
     private String textOf(String path) {
         if (crash != null) {
             return "";

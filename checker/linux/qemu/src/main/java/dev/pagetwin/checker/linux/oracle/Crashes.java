@@ -9,26 +9,29 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the first crash in a guest's console output and trace, and turns it into a {@link Failure}. It looks for, in
- * this order:
+ * Finds the first crash in the trace of a guest, which includes its console output, and turns it into a
+ * {@link Failure}. It looks for, in this order:
  *
  * <ol>
  *   <li>a report of the kernel, such as a WARN, BUG, oops, panic or lockdep warning;
- *   <li>a stall: a call that spins or sleeps forever;
- *   <li>the output of {@code dump_stack()}, unless the program has provoked it on purpose.
+ *   <li>a stall: a system call or memory access of the test program that spins or sleeps forever;
+ *   <li>the output of {@code dump_stack()}, unless the test program has provoked it on purpose.
  * </ol>
  *
- * <p>Each failure gets a subject that is the same in every run, usually the function that crashed. Failures with the
- * same kind and subject count as one bug.
+ * <p>Each failure gets a <i>subject</i>: a short text that is the same in every run, usually the name of the function
+ * that crashed. Failures with the same kind and subject count as one bug.
  */
 final class Crashes {
     /** The most lines of a report that a failure keeps. */
     private static final int MAX_LINES = 60;
 
-    /** A report of lockdep has a stack for each lock in the cycle. */
+    /** The higher limit for a report of lockdep, which has a stack for each lock in the cycle. */
     private static final int MAX_LOCKDEP_LINES = 160;
 
-    /** A lock that a report of lockdep names, with its usage bits. Group 1 is its class. */
+    /**
+     * A lock in a report of lockdep: its address, class and usage bits, as in
+     * <code>ffff000001234568 (&amp;mm-&gt;mmap_lock){++++}</code>. Group 1 is the class.
+     */
     private static final Pattern LOCK_CLASS = Pattern.compile("\\p{XDigit}{16} \\((\\S+)\\)\\{[-+.?]+}");
 
     /** The first line of a report. Group 1 is that line without its timestamp. */
@@ -64,8 +67,9 @@ final class Crashes {
             Pattern.MULTILINE);
 
     /**
-     * The stack dumps that a correct kernel prints in answer to what our programs do on purpose. Where possible, each
-     * is recognized both by its function and by its message, since a patch may change one of them.
+     * The stack dumps that a correct kernel prints when our test programs provoke them. Where possible, a dump is
+     * listed twice, by the function that prints it and by its message. It is then still recognized if a patch changes
+     * one of the two.
      */
     private static final Pattern PROVOKED = Pattern.compile(String.join(
             "|",
@@ -75,7 +79,7 @@ final class Crashes {
             "kmem_cache_create.* failed with error",
             "percpu: allocation failed",
             "dump_header|invoked oom-killer",
-            // The kernel accesses a page below a stack, or meets a userfault for which it cannot wait.
+            // get_user_pages() is asked for a page below a stack, or the kernel cannot wait for a userfault.
             "GUP no longer grows",
             "ALLOW_RETRY missing"));
 
@@ -85,13 +89,18 @@ final class Crashes {
 
     private Crashes() {}
 
-    /** The first crash, or null. {@code symbolize} turns return addresses into lines of {@code function+0xoffset}. */
+    /**
+     * Returns the first crash in a trace, or null.
+     *
+     * @param call the number of the test program's call that the failure will name, or {@link Failure#NO_CALL}
+     * @param symbolize turns return addresses into lines of the form {@code function+0xoffset}
+     */
     static @Nullable Failure find(Trace trace, int call, Function<long[], String> symbolize) {
         return find(trace, trace.console(), call, symbolize);
     }
 
     /**
-     * Returns the first crash in a trace, or null. {@code console} replaces the console output of the trace, and may
+     * Like the other {@code find}, but searches the given console output instead of the trace's own. So a caller can
      * include earlier output.
      */
     static @Nullable Failure find(Trace trace, String console, int call, Function<long[], String> symbolize) {
@@ -139,8 +148,8 @@ final class Crashes {
     }
 
     /**
-     * Returns the failure for a stall. If the call spins, {@code trace.stack()} is a sample of its stack. If the call
-     * sleeps, {@code trace.text()} has the stack of the sleeping task.
+     * Returns the failure for a stall. If the call spins, {@code trace.stalledStack()} is a sample of its stack. If the
+     * call sleeps, {@code trace.text()} has the stack of the sleeping task.
      */
     private static Failure stall(Trace trace, int call, Function<long[], String> symbolize) {
         boolean spins = trace.stalledStack().length > 0;
@@ -150,7 +159,7 @@ final class Crashes {
         String message = spins
                 ? "no return after " + Protocol.STALL_INSTRUCTIONS / 1_000_000 + " million instructions"
                 : "a call sleeps forever";
-        // The innermost function of a loop differs from sample to sample; the system call does not.
+        // A spinning call is named after its system call, since its innermost function differs from sample to sample.
         String subject = firstFunction(spins ? SYSCALL_ENTRY : FUNCTION, stack);
         return crash(Failure.Kind.STALL, subject, call, message, stack);
     }

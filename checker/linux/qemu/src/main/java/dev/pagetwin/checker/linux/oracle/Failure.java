@@ -8,24 +8,25 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One way in which a kernel has misbehaved in a run: a wrong value, a broken rule, a leak or a crash.
+ * One way in which a kernel has misbehaved while it ran a test program: a wrong value, a broken rule, a leak or a
+ * crash.
  *
  * <p>The kind and the subject make up the {@linkplain #title title}, such as {@code WARNING in unuse_pte}, and identify
  * the failure across runs. The other components describe one occurrence. The <i>base</i> is the kernel without the
- * patch under test.
+ * patch under test. A <i>leak counter</i> is a number in /proc or /sys that keeps moving if the kernel leaks.
  *
- * @param subject for a crash, the function that crashed. For a leak, the name of the counter that keeps moving,
- *     such as a slab cache. For any other complaint on the console, the gist of its text. Empty for a wrong value
+ * @param subject for a crash, the function that crashed. For a leak, the name of the leak counter, such as a slab
+ *     cache. For any other complaint on the console, the gist of its text. Empty for a wrong value
  * @param call the number of the test program's call at which the failure showed, or {@link #NO_CALL}
  * @param message one line that says what was found and what was expected
  * @param detail the kernel's report with its stack, or empty
  * @param mismatch the wrong value that a process has observed, and what was expected; null for other failures
- * @param amount how far each run moves a leak counter, in its unit and never negative; 0 for other failures
- * @param raceStacks if the program has racing calls, the kernel stacks at which one thread gave way to the other;
+ * @param amount for a leak, how far each run moves the leak counter, as a positive number; 0 for other failures
+ * @param raceStacks if the program has racing calls, the kernel stacks at the points where the threads switch;
  *     empty unless these stacks were recorded
  * @param rule the name of the broken invariant or hardware rule, such as {@code NoStaleTranslation}; else empty
  * @param counterFile if the kernel crashed while a leak counter was read, the path of that counter's file; else null.
- *     A generated C reproducer reads this file, so only a path that needs no quoting is kept
+ *     The path is copied into a generated C reproducer, so a path that would need quoting is replaced by null
  */
 public record Failure(
         Kind kind,
@@ -70,8 +71,8 @@ public record Failure(
     }
 
     /**
-     * What makes two failures the same, when a failing program is minimised, failures are grouped, or two kernels are
-     * compared. The identity names no task, CPU or address, since these vary between runs.
+     * The parts that decide whether two failures are the same. They name no task, CPU or address, since these vary
+     * between runs. Identities are compared to shrink a failing program, to group failures, and to compare two kernels.
      */
     public record Identity(Kind kind, String subject) {}
 
@@ -87,7 +88,7 @@ public record Failure(
         INVARIANTS,
         /** The leak counters. */
         LEAK,
-        /** The specification's rules for page tables and TLBs. */
+        /** The specification's rules for changing page tables and flushing TLBs, such as break-before-make. */
         MONITOR,
         /** The console, or the watchdog for stalls. */
         CRASH;
@@ -115,20 +116,20 @@ public record Failure(
 
         PROCESS_DIED(Source.OBSERVATION, "process died"),
 
-        // The broken paging rules: a full reclaim must evict every page, and a page in a locked VMA must be mlocked.
+        // The paging failures: a full reclaim must evict every page, and a page in a locked VMA must be mlocked.
         STAYS_MAPPED(Source.OBSERVATION, "mapped page not reclaimed"),
         STAYS_CACHED(Source.OBSERVATION, "unmapped page not reclaimed"),
         NOT_MLOCKED(Source.OBSERVATION, "page not mlocked"),
 
         /**
-         * The patch has changed a behaviour, which the subject names. That fails a run only if the user has stated that
-         * the patch changes no behaviour.
+         * The patched kernel behaves differently from the base, in a way that the specification allows. The subject
+         * names the difference. This is a failure only if the user has stated that the patch changes no behaviour.
          */
         CHANGE(Source.BASE, "changed"),
         /** The patched kernel does worse than the base, for example by refusing a call; see {@link Regression}. */
         REGRESSION(Source.BASE, ""),
         WRONG_PTE(Source.PAGE_TABLES, "wrong PTE"),
-        /** A counter that drifts up or down. The subject is the name of its leak counter. */
+        /** A leak counter keeps rising or falling. The subject is its name. */
         LEAK(Source.LEAK, "leaked"),
         /**
          * A call that tests a {@link Promise}, a rule of the kernel's ABI for MTE, has a wrong result. The subject is
@@ -183,13 +184,13 @@ public record Failure(
         return ofRule(Kind.INVARIANT, /* subject= */ name, call, message, /* detail= */ "", /* rule= */ name);
     }
 
-    /** A store in a kernel function that breaks a rule for page tables and TLBs. */
+    /** A kernel function has written to a page table in a way that breaks a rule for page tables and TLBs. */
     static Failure ofBreach(String rule, String function, int call, String message, String detail) {
         String subject = rule + IN_FUNCTION + function;
         return ofRule(Kind.BREACH, subject, call, message, detail, rule);
     }
 
-    /** A failure that may name a broken rule, and has no wrong value, amount, stacks of races or counter file. */
+    /** A failure with just these components. {@code rule} may be empty. */
     static Failure ofRule(Kind kind, String subject, int call, String message, String detail, String rule) {
         return new Failure(
                 kind,
@@ -235,9 +236,9 @@ public record Failure(
     /**
      * Whether this could be a security bug in a released kernel, so that its program must be kept private.
      *
-     * <p>A program that only loses its own data or tags, or gets a wrong result from a call, is harmless. Other wrong
-     * values may be data of another process. A failure that comes from a comparison with the base is harmless too: only
-     * the unreleased patch has that failure.
+     * <p>It is harmless if a program only loses its own data or tags, or gets a wrong result from a call. Wrong data or
+     * tags are not harmless, since they may come from another process. A difference from the base is harmless, because
+     * only the unreleased patch has it.
      */
     public boolean mayBeSecurityBug() {
         boolean harmless = switch (kind) {
@@ -258,8 +259,8 @@ public record Failure(
     }
 
     /**
-     * Whether the kernel has crashed, in a wide sense: it has printed a report such as a warning, or broken a TLB rule.
-     * Also true for a wrong value that was followed by a crash, since {@link #detail} then holds the report.
+     * Whether the kernel has crashed, in a wide sense: it has printed a report such as a warning, stalled, or broken a
+     * TLB rule. This is also true if a crash came after a wrong value. In that case {@link #detail} holds the crash.
      */
     public boolean includesCrash() {
         return kind.source.hasKernelStack() || !detail.isEmpty();
@@ -296,7 +297,7 @@ public record Failure(
                 CounterFileRemark.safePathOrNull(path));
     }
 
-    /** Returns a copy with another call number.   */
+    /** Returns a copy with another call number. */
     public Failure withCall(int otherCall) {
         return new Failure(kind, subject, otherCall, message, detail, mismatch, amount, raceStacks, rule, counterFile);
     }
@@ -335,7 +336,7 @@ public record Failure(
     }
 
     /**
-     * The {@link #rationale} and the {@link #fullDetail}, for a report. A counterexample file has only the full detail.
+     * Returns the {@link #rationale} followed by the {@link #fullDetail}, for the report that the user reads.
      */
     public String explanation() {
         StringBuilder text = new StringBuilder();

@@ -24,14 +24,14 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds out which optional features a kernel has, so that the search makes only calls that it supports.
+ * Finds out which optional features a kernel has, so that test programs use only what the kernel supports.
  *
  * <p>Each {@link Feature} has a <i>probe</i>: a short program that uses it. The feature counts as present unless a call
  * of the probe is refused, or the probe fails to raise the feature's counter in {@code /proc/vmstat}. A few features
  * are decided from the guest's configuration instead.
  */
 public final class FeatureProbe {
-    /** The setup without any settings. */
+    /** A setup is the first line of a program, and holds its settings. This setup leaves all at their defaults. */
     private static final Call DEFAULT_SETUP = Call.of(CallType.SETUP);
 
     /** The largest PMD-sized page that the guest has room for, in bytes. */
@@ -43,23 +43,25 @@ public final class FeatureProbe {
      */
     private static final Set<String> FORBIDDING_ERRORS = Set.of("EPERM", "EACCES", "EBUSY");
 
-    /** The result of all probes, their {@link Runner#cost}, and the instructions that they ran. */
+    /** The features found, the work that the probes took, and the kernel instructions that they ran. */
     private record Probed(Capabilities features, long cost, BitSet coverage) {}
 
     private FeatureProbe() {}
 
     /**
-     * Probes every feature, each from the initial state. The result is cached with the image. The cost and coverage of
-     * the probes are added to the runner even if the result is cached, so that caching cannot change the course of a
-     * search.
+     * Probes every feature, each in a freshly reset VM. The result is cached with the kernel image.
+     *
+     * <p>The runner's cost and coverage steer the search for bugs. So the probes add to both even if their result comes
+     * from the cache. Otherwise the cache would change the course of the search.
      *
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
     public static Capabilities features(Runner runner) {
         runner.reset(DEFAULT_SETUP);
-        Supplier<Probed> probeWithoutCharge = () -> runner.withoutAccounting(() -> probeAll(runner));
-        Probed probed = runner.image().remembered(Probed.class, probeWithoutCharge);
+        // The probes must not add to the cost and coverage here, since addCachedWork() adds them below.
+        Supplier<Probed> probeWithoutAccounting = () -> runner.withoutAccounting(() -> probeAll(runner));
+        Probed probed = runner.image().remembered(Probed.class, probeWithoutAccounting);
         runner.addCachedWork(probed.cost(), probed.coverage());
         return probed.features();
     }
@@ -67,8 +69,10 @@ public final class FeatureProbe {
     private static Probed probeAll(Runner runner) {
         Vm vm = runner.vm();
         String release = vm.read("/proc/sys/kernel/osrelease").text().strip();
-        boolean countsSlabs = vm.read(LeakCounter.SLAB_DEBUGGING).text().startsWith("1");
-        Capabilities found = new Capabilities(release, vm.pageSize(), new TreeMap<>(), countsSlabs);
+        boolean countsSlabsExactly = vm.read(LeakCounter.SLAB_DEBUGGING).text().startsWith("1");
+        // The loop below fills in the missing features.
+        Capabilities found =
+                new Capabilities(release, vm.pageSize(), /* missing= */ new TreeMap<>(), countsSlabsExactly);
         for (Feature feature : CallTable.features()) {
             Reason reason = whyMissing(found, feature, runner);
             if (reason != null) {
@@ -99,9 +103,10 @@ public final class FeatureProbe {
     }
 
     /**
-     * Returns the probe of a feature. If the probe names no swap device, any working swap device is added to its setup.
+     * Returns the probe of a feature. If the probe names no swap device, a working swap device is added to its setup.
      */
     private static Program probeProgram(Capabilities kernel, Feature feature) {
+        // resolve() replaces placeholders, such as PMD for the folio order of a PMD mapping, by this kernel's values.
         Program probe = Program.parse(kernel.resolve(feature.probe()));
         return feature.probe().contains("swap=")
                 ? probe
@@ -137,7 +142,11 @@ public final class FeatureProbe {
         return whyProbeFails(probe, feature.counter(), runner);
     }
 
-    /** Returns why a probe has failed, or null. {@code event} is the counter that it must raise, or empty. */
+    /**
+     * Runs a probe, and returns why its feature is missing, or null if the feature is present.
+     *
+     * @param event the counter in {@code /proc/vmstat} that the probe must raise; empty if there is none
+     */
     private static @Nullable Reason whyProbeFails(Program probe, String event, Runner runner) {
         runner.reset(probe.setup());
         String counterLineBefore = vmstatLine(runner, event);
@@ -176,10 +185,10 @@ public final class FeatureProbe {
     static @Nullable Reason whyRefused(CallType type, Observation seen) {
         if (seen.result() < 0) {
             String error = Errno.text(seen.result());
-            // The kernel may decline some calls at any time, and the setup gets EACCES or the like when it writes to a
-            // missing file.
-            boolean isErrorUsual = type.mayReturnError() || type == CallType.SETUP;
-            boolean forbidden = FORBIDDING_ERRORS.contains(error) && !isErrorUsual;
+            // EPERM and the like show that a feature is forbidden, except in two cases. The specification lets some
+            // types of call fail at any time. And the setup gets such an error when it writes to a missing file.
+            boolean hasOtherExplanation = type.mayReturnError() || type == CallType.SETUP;
+            boolean forbidden = FORBIDDING_ERRORS.contains(error) && !hasOtherExplanation;
             return new Reason(
                     type.text() + " returns " + error, forbidden ? Reason.Cause.FORBIDDEN : Reason.Cause.UNAVAILABLE);
         }
@@ -189,9 +198,10 @@ public final class FeatureProbe {
         return null;
     }
 
-    /** Returns why hugetlb pages of a whole contiguous block of PMDs cannot be tested, or null if they can. */
+    /** Returns why hugetlb pages that span several contiguous PMDs cannot be tested, or null if they can. */
     private static @Nullable Reason whyNoGiganticPages(Capabilities found) {
-        if (found.pmdOrder() + found.contOrder() > Arg.HUGETLB.max()) {
+        int giganticOrder = found.pmdOrder() + found.contOrder();
+        if (giganticOrder > Arg.HUGETLB.max()) {
             return Reason.unavailable("too large for pagetwin's guest");
         }
         return found.has(Feature.PMD_HUGETLB) ? null : Reason.unavailable("no hugetlb");
@@ -218,7 +228,7 @@ public final class FeatureProbe {
         if (event.isEmpty()) {
             return "";
         }
-        // Reading this file adds up what the CPUs have counted in batches.
+        // Reading this file folds the per-CPU counts into /proc/vmstat.
         runner.vm().read("/proc/sys/vm/stat_refresh");
         String vmstat = runner.vm().read("/proc/vmstat").text();
         return vmstat.lines().filter(line -> line.startsWith(event + " ")).collect(Collectors.joining());

@@ -21,28 +21,29 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks the specification's invariants on one state of a real kernel, for {@link StateChecks}.
+ * Checks the specification's invariants on one state of a real kernel: its frames, swap slots and mappings after a
+ * call.
  *
  * <p>{@link StateAbstraction} translates the kernel's state into a {@link Machine}, a state of the specification. So
- * the same invariants run here as on the states of the model. Each writes its findings into a {@link Checks}: at how
- * many places, such as frames or addresses, its precondition held, and at which places it is broken.
+ * the same invariants run here as on the states of the model. An invariant is checked at many <i>places</i>, such as
+ * frames or addresses. It records in a {@link Checks} object how many places it applied to, and where it is broken.
  */
 final class InvariantChecker {
-    /** The invariants that are named in {@link StateChecks#PART_BY_INVARIANT}. */
+    /** The invariants that can be checked on a real kernel's state. */
     private static final List<Invariant> INVARIANTS = Invariants.ALL.stream()
             .filter(property -> StateChecks.PART_BY_INVARIANT.containsKey(property.name()))
             .toList();
 
     /**
-     * The invariant that a PMD maps one folio. The machine of the whole state makes every frame a folio of its own, so
-     * each PMD mapping is checked on a separate small machine.
+     * The invariant that a PMD maps one folio. It cannot be checked on the translation of the whole state, because that
+     * makes every frame a folio of its own. So each PMD mapping is translated into a small machine of its own.
      */
     private static final Invariant PMD_MAPS_ONE_FOLIO = INVARIANTS.stream()
             .filter(property -> property.name().equals("PmdMapsOneFolio"))
             .findFirst()
             .orElseThrow();
 
-    /** The monitors that are named in {@link StateChecks#PART_BY_INVARIANT}. */
+    /** The rules for contpte blocks that can be checked on a real kernel's state. See {@link #checkContpteBlocks}. */
     private static final List<Monitor> MONITORS = Monitors.ALL.stream()
             .filter(property -> StateChecks.PART_BY_INVARIANT.containsKey(property.name()))
             .toList();
@@ -53,14 +54,14 @@ final class InvariantChecker {
     /** The number of the call after which the state was read. */
     private final int call;
 
-    /** For each invariant, at how many places its precondition held. This checker adds to the counts. */
-    private final Map<String, Long> reached;
+    /** For the name of each invariant, how many places it has applied to. This checker adds to the counts. */
+    private final Map<String, Long> checkCounts;
 
-    InvariantChecker(GuestState guest, int call, Map<String, Long> reached) {
+    InvariantChecker(GuestState guest, int call, Map<String, Long> checkCounts) {
         this.guest = guest;
         this.phrases = new GuestStatePhrases(guest);
         this.call = call;
-        this.reached = reached;
+        this.checkCounts = checkCounts;
     }
 
     /** Returns the first broken invariant, or null. */
@@ -82,7 +83,7 @@ final class InvariantChecker {
         return failure;
     }
 
-    /** Runs each invariant on the machine of the whole state. Returns the first failure, or null. */
+    /** Runs each invariant on the translation of the whole state. Returns the first failure, or null. */
     private @Nullable Failure checkInvariants(Machine machine, Accounting accounting) {
         for (Invariant invariant : INVARIANTS) {
             Checks checks = new Checks();
@@ -127,8 +128,10 @@ final class InvariantChecker {
     }
 
     /**
-     * Checks the contpte blocks, the runs of PTEs with Arm's contiguous bit. Their rules are {@link Monitor}s, which
-     * judge hardware events and not states, so they get made-up events. Returns the first failure, or null.
+     * Checks the contpte blocks, the runs of PTEs with Arm's contiguous bit. Returns the first failure, or null.
+     *
+     * <p>The rules for such blocks are {@link Monitor}s. Unlike an invariant, a monitor judges hardware events and not
+     * a state. So an event is made up for each PTE in a block.
      */
     private @Nullable Failure checkContpteBlocks(Machine machine) {
         for (Monitor monitor : MONITORS) {
@@ -143,9 +146,11 @@ final class InvariantChecker {
     }
 
     /**
-     * Returns an event for each PTE in a contpte block, for the monitors to judge. Only the number of folios in the
-     * block is real: a block in n folios is given the made-up PFNs 0 to n - 1. The event's address is the index of the
-     * mapping, so that a failure can be traced back to the mapping.
+     * Returns a made-up event for each PTE in a contpte block. The only real information in the event is whether the
+     * block lies in one folio or in two. The folios get the dummy PFNs 0 and 1.
+     *
+     * <p>As its address, the event gets the index of the PTE in {@code guest.mappings()}. So a failure can be traced
+     * back to that PTE.
      */
     private List<HardwareEvent> contpteBlockEvents() {
         HardwareEvent.Translation contiguous = new HardwareEvent.Translation(
@@ -161,10 +166,10 @@ final class InvariantChecker {
                 .toList();
     }
 
-    /** Adds the number of checks that one invariant has made to {@code reached}. */
+    /** Adds the number of places that one invariant has applied to, for the statistics. */
     private void addCounts(String name, Checks checks) {
         if (checks.reached() > 0) {
-            reached.merge(name, checks.reached(), Long::sum);
+            checkCounts.merge(name, checks.reached(), Long::sum);
         }
     }
 

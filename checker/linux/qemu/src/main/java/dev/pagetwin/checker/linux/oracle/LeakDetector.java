@@ -14,24 +14,27 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds leaks by repeating programs and watching the kernel's leak counters, such as the objects of a slab cache.
- * {@link Runner#leakDetector} makes a detector for a list of programs, and one <i>round</i> runs each of them once.
+ * Finds leaks by repeating a list of test programs and watching the kernel's leak counters, such as the number of
+ * objects in a slab cache. A <i>round</i> runs each program once, and a <i>reading</i> reads all counters. A program's
+ * <i>setup</i> applies its settings, such as the swap device, before its calls are made.
  *
- * <p>A counter <i>drifts</i> if it has moved between two readings. One drift proves nothing, since it may be a cache
- * that fills. So:
+ * <p>A counter <i>drifts</i> if it has moved between two readings. One drift proves nothing, since a cache may be
+ * filling. So:
  *
  * <ol>
- *   <li>After the first round, the counters are compared with those of a kernel that has run a setup and no calls.
+ *   <li>After the first round, the counters are compared with the <i>reference</i>: their values after a setup and no
+ *       calls.
  *   <li>While some counter drifts, further rounds are run, and the counters are read again.
- *   <li>A counter that stands still once is dropped. The counters that remain show a leak.
+ *   <li>A counter that stands still once is no longer suspected. The counters that remain show a leak.
  * </ol>
  *
  * <p>Like a {@link Runner}, the methods throw {@link Runner.Crash} if the kernel crashes before any call.
  */
 public final class LeakDetector {
     /**
-     * The number of readings in a quick check. The search gives a whole batch of programs a quick check, and looks for
-     * the leaking program only if a counter drifts every time. A third reading costs less than a needless look.
+     * The number of readings in a quick check. The search for bugs checks a whole batch of programs at once. If a
+     * counter drifts at every reading, it must then find the leaking program. Three readings are taken rather than
+     * two, because a false alarm costs more than the third reading.
      */
     private static final int QUICK_READINGS = 3;
 
@@ -40,21 +43,21 @@ public final class LeakDetector {
      * leak on an error path, which a program reaches by making its n-th allocation fail ({@code fail-nth}):
      *
      * <ol>
-     *   <li>Reading the counters frees the empty slabs, and the leaked objects have filled the other slabs.
+     *   <li>After a reading, all slabs are full: the reading frees the empty slabs, and leaked objects fill the others.
      *   <li>So the next round makes one more allocation, for a new slab.
-     *   <li>Its n-th allocation is then a different one, so it misses the error path and leaks nothing.
+     *   <li>The n-th allocation is then a different allocation, so this round misses the error path and leaks nothing.
      * </ol>
      */
     private static final int ROUNDS_PER_LATE_READING = 3;
 
     private final Runner runner;
 
-    /** The runner's cache of the counters after a setup and no calls, to which this detector adds. */
+    /** For each setup, the reference values of the counters. All detectors of a runner share this cache. */
     private final Map<Call, Usage> usageBySetup;
 
     private final List<Program> programs;
 
-    /** The settings of the last program, such as its swap device. */
+    /** The setup of the last program. */
     private final Call lastSetup;
 
     LeakDetector(Runner runner, Map<Call, Usage> usageBySetup, List<Program> programs) {
@@ -64,7 +67,7 @@ public final class LeakDetector {
         this.lastSetup = programs.get(programs.size() - 1).setup();
     }
 
-    /** Runs the first round from the state after the boot, and returns the {@link #quickDriftAfterFirstRound}. */
+    /** Resets the VM, runs the first round, and then does a {@linkplain #quickDriftAfterFirstRound quick check}. */
     public CounterReading quickDriftFromBoot() {
         CounterReading crashReading = runFirstRound();
         return crashReading == null ? quickDriftAfterFirstRound() : crashReading;
@@ -79,10 +82,11 @@ public final class LeakDetector {
     }
 
     /**
-     * Returns the smallest drift of each counter that has drifted at every reading. The caller must just have run the
-     * first round, from the state after the boot.
+     * Returns the counters that have drifted at every reading, each with its smallest drift. The caller must just have
+     * run the first round, from the state after the boot.
      *
-     * @param needsConfirmation further rounds are run only for as long as one of these counters drifts
+     * @param needsConfirmation selects the counters for which one drift is not enough. The rounds stop as soon as all
+     *     these counters have stood still
      */
     CounterReading driftAfterFirstRound(int maxReadings, Predicate<LeakCounter> needsConfirmation) {
         CounterReading first = readCountersAfter(lastSetup);
@@ -112,7 +116,10 @@ public final class LeakDetector {
         return drift.counters().keySet().stream().anyMatch(condition);
     }
 
-    /** Takes the readings from the second on, removes from {@code drift} the counters that stop, and returns it. */
+    /**
+     * Runs further rounds, and takes the second and later readings. Removes each counter that stands still from
+     * {@code drift}, and returns the rest.
+     */
     private CounterReading dropCountersThatStop(
             Usage drift, int maxReadings, Predicate<LeakCounter> needsConfirmation) {
         // The first reading has itself allocated memory, such as the inodes of its files. So read again, to get a fair
@@ -164,8 +171,8 @@ public final class LeakDetector {
     }
 
     /**
-     * Tells whether a counter still drifts after so many rounds from the state after the boot. A cache has filled by
-     * then, whereas a leak goes on.
+     * Resets the VM, runs the given number of rounds, and tells whether a counter still drifts afterwards. A cache is
+     * full by then, whereas a leak keeps growing.
      */
     public CacheGrowth growthAfter(LeakCounter counter, int rounds) {
         runner.reset(programs.get(0).setup());
@@ -206,6 +213,8 @@ public final class LeakDetector {
     /**
      * Runs a round in the present state. Returns null if the kernel survives. Otherwise returns a reading
      * with the crash, and with every program that has run since the boot.
+     *
+     * @param roundsSoFar the rounds since the boot, needed only to list those programs
      */
     private @Nullable CounterReading runRound(int roundsSoFar) {
         List<Program> history = new ArrayList<>();
@@ -222,7 +231,7 @@ public final class LeakDetector {
         return null;
     }
 
-    /** Returns the counters after a setup alone. The first call for each setup resets the VM. */
+    /** Returns the reference for a setup. If it is not cached yet, this resets the VM to measure it. */
     private Usage usageWithoutCalls(Call setup) {
         Usage cached = usageBySetup.get(setup);
         if (cached != null) {

@@ -10,17 +10,17 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of one run: the program, the trace that the guest reported, and the judgement of that trace.
+ * The result of one run of a test program on a kernel: the program, the trace that the guest reported, and the
+ * judgement of that trace.
  *
  * <p>A run has either {@linkplain #isCompleted completed}, or failed, or was abandoned. An abandoned run ended early
  * for a reason that is no bug, such as a lack of memory.
  *
- * @param judgedCalls the number of calls that were judged
- * @param failures at most one failure of a call, and then a crash or leaks
+ * @param judgedCalls how many calls passed before the run failed, was abandoned or ended
+ * @param failures what went wrong. The failure of a call comes first, if there is one. A crash or leaks may follow
  * @param whyAbandoned the reason why the run was abandoned, or null if it was not
  * @param monitoring the results of the checks on page tables, TLBs and the state of the kernel
- * @param impliedLeaks further leak counters that have kept moving. Reports leave them out, since a leak in
- *     {@code failures} explains them.
+ * @param impliedLeaks the leaks that are only a consequence of a leak in {@code failures}. Reports leave them out
  */
 public record Outcome(
         Program program,
@@ -30,51 +30,52 @@ public record Outcome(
         @Nullable String whyAbandoned,
         Monitoring monitoring,
         List<Failure> impliedLeaks) {
-    /** Creates an outcome without the results of monitors. */
+    /** Creates an outcome with no {@code monitoring} results and no implied leaks. */
     public Outcome(
             Program program, Trace trace, int judgedCalls, List<Failure> failures, @Nullable String whyAbandoned) {
         this(program, trace, judgedCalls, failures, whyAbandoned, Monitoring.NONE, /* impliedLeaks= */ List.of());
     }
 
     /**
-     * Judges the calls, and then the invariants on the kernel's state. If both fail, the failure of the call is
-     * reported, since it says more.
+     * Judges what the calls have observed, and then the invariants on the kernel's state. If both fail, the failure of
+     * the call is reported, since it says more.
      *
-     * @param prefixes the cached judgements of paused traces; see {@link CallJudge}
+     * @param prefixes a cache for programs that pause and are continued: the judgement of the calls before each pause
      */
     static Outcome judge(Program program, Trace trace, int pageSize, Map<Trace, CallJudge.Prefix> prefixes) {
         CallJudge judge = new CallJudge(program, trace, pageSize, prefixes, checksPageTables(program));
-        Outcome ofCalls = judge.judge();
+        Outcome callsOutcome = judge.judge();
         Monitoring monitoring = Monitoring.of(program.calls(), trace).plus(judge.checksMade());
-        Failure invariant = monitoring.invariants().failure();
-        if (invariant == null || ofCalls.failure() != null) {
+        Failure brokenInvariant = monitoring.invariants().failure();
+        if (brokenInvariant == null || callsOutcome.failure() != null) {
             return new Outcome(
                     program,
                     trace,
-                    ofCalls.judgedCalls,
-                    ofCalls.failures,
-                    ofCalls.whyAbandoned,
+                    callsOutcome.judgedCalls,
+                    callsOutcome.failures,
+                    callsOutcome.whyAbandoned,
                     monitoring,
                     /* impliedLeaks= */ List.of());
         }
         // Only the calls before the broken invariant count as judged.
-        int passed = Math.min(ofCalls.judgedCalls, invariant.call() - 1);
+        int passed = Math.min(callsOutcome.judgedCalls, brokenInvariant.call() - 1);
         return new Outcome(
                 program,
                 trace,
                 passed,
-                List.of(invariant),
+                List.of(brokenInvariant),
                 /* whyAbandoned= */ null,
                 monitoring,
                 /* impliedLeaks= */ List.of());
     }
 
     /**
-     * Whether a program's page tables are checked. With two CPUs, the second CPU could be in the middle of changing
-     * them.
+     * Whether a program's page tables are checked. They are not checked if the program asks for a second CPU, which
+     * could be in the middle of changing them.
      */
     public static boolean checksPageTables(Program program) {
-        return !program.setup().has(Arg.CPUS);
+        boolean hasSecondCpu = program.setup().has(Arg.CPUS);
+        return !hasSecondCpu;
     }
 
     /** The first failure, or null. */
@@ -82,7 +83,7 @@ public record Outcome(
         return failures.isEmpty() ? null : failures.get(0);
     }
 
-    /** The failures with the implied leaks. To see whether a run shows a certain failure, look among these. */
+    /** The failures and the implied leaks. Use this list to see whether a run shows a certain failure. */
     public List<Failure> allFailures() {
         return Stream.concat(failures.stream(), impliedLeaks.stream()).toList();
     }
@@ -92,7 +93,7 @@ public record Outcome(
      * finds a wrong value even if a broken rule or a wrong PTE came before it.
      */
     public @Nullable Failure findWrongValue(int pageSize) {
-        return new CallJudge(program, trace, pageSize, new HashMap<>(), /* checksPageTables= */ false)
+        return new CallJudge(program, trace, pageSize, /* prefixes= */ new HashMap<>(), /* checksPageTables= */ false)
                 .judge()
                 .failure();
     }
@@ -107,7 +108,7 @@ public record Outcome(
         return failures.isEmpty() && whyAbandoned == null;
     }
 
-    /** Whether the program has passed so far, and can go on. */
+    /** Whether the program has passed so far, and is paused between two calls, so that more calls can be added. */
     public boolean isPaused() {
         return isCompleted() && trace.end() == Trace.End.PAUSED;
     }
@@ -126,15 +127,18 @@ public record Outcome(
 
     /** Returns this outcome with further failures after its own. */
     Outcome withFurtherFailures(List<Failure> later) {
-        return with(later, impliedLeaks);
+        return withAppended(later, impliedLeaks);
     }
 
     /** Returns this outcome with the results of a leak check added. */
     Outcome withLeaks(Leaks leaks) {
-        return with(leaks.reported(), leaks.implied());
+        return withAppended(leaks.reported(), leaks.implied());
     }
 
-    private Outcome with(List<Failure> later, List<Failure> implied) {
+    /**
+     * Appends the {@code later} failures, and replaces the implied leaks. Changes nothing if {@code later} is empty.
+     */
+    private Outcome withAppended(List<Failure> later, List<Failure> implied) {
         if (later.isEmpty()) {
             return this;
         }

@@ -19,22 +19,21 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The page table entries of one process after a call of a program. Their format is the architecture's, so no kernel
- * symbol is needed to read them. {@link CallJudge} uses them in two ways:
+ * The page table entries of one process on a real kernel, after a call of a test program. They are used in two ways:
  *
  * <ul>
  *   <li>{@link #check} verifies the entries themselves.
- *   <li>{@link #countInvariantsTestedBy} and {@link #remarkOnWrongRead} tell from the entries which of the
- *       specification's invariants the next read tests. For example, a read of a page that is not present tests {@code
- *       NoLostData}.
+ *   <li>If the next call reads a page, the state of the page's entry decides which of the specification's invariants
+ *       that read tests. For example, a read of a page that is not present tests {@code NoLostData}. See
+ *       {@link #countInvariantsTestedBy} and {@link #remarkOnWrongRead}.
  * </ul>
  *
  * <p>A <i>descriptor</i> is Arm's term for the 64-bit value of an entry. A <i>page</i> of a program is a base page or,
  * with hugetlb, a huge page that spans many descriptors. A <i>contpte block</i> is an aligned run of PTEs with the
  * contiguous bit, which a TLB may cache as one entry.
  *
- * @param descriptors one for each base page under test
- * @param memory the VMAs that the specification expects
+ * @param descriptors one for each base page in the address range that the program tests
+ * @param memory the specification's view of the program: its settings, and the VMAs that it should have
  * @param mm the number of the process
  * @param pageSize in bytes
  */
@@ -45,7 +44,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     /** The contiguous bit, {@code PTE_CONT}. */
     private static final long CONTIGUOUS = 1L << 52;
 
-    /** The names of the invariants and monitors that are checked with these tables. */
+    /** The names of the rules and invariants that are checked with these tables. */
     public static final List<String> CHECKED_RULES = checkedNames();
 
     /**
@@ -59,7 +58,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         NOT_PRESENT("was not present", "NoLostData", "NoLostTags"),
         EMPTY("had an empty PTE", "EmptyEntryReadsZero", "EmptyEntryReadsZero");
 
-        /** Completes "it ..." in the message of a failure. */
+        /** Says in the message of a failure what state the page was in, as in "it was mapped". */
         private final String text;
 
         private final String dataInvariant;
@@ -109,7 +108,8 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     Failure check(int call, Consumer<String> onChecked) {
         int basePages = memory.pages() << hugetlbOrder();
         int end = Math.min(descriptors.length, basePages);
-        // Only the rule for hugetlb applies to a program whose VMAs are not known.
+        // An "unchecked" program makes calls that the specification does not define, so its VMAs are not known. Only
+        // the rule for hugetlb can be checked for it.
         Failure failure = memory.isUnchecked() ? null : checkPtes(end, call, onChecked);
         if (failure == null && hugetlbOrder() > 0) {
             int hugePages = end >> hugetlbOrder();
@@ -121,8 +121,8 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     /** Checks the descriptors before index {@code end}: each against its VMA, and each contpte block once. */
     private @Nullable Failure checkPtes(int end, int call, Consumer<String> onChecked) {
         int blockSize = Capabilities.blockPages(pageSize);
-        // The program's pages need not start at an aligned address: the setting BELOW says how many of them lie below a
-        // page table boundary. Contpte blocks are aligned to that boundary.
+        // Index 0 need not be the start of a contpte block. But a page table boundary always is, and the setting BELOW
+        // says how many of the program's pages lie below such a boundary.
         int tableBoundary = memory.setup().get(Arg.BELOW) << hugetlbOrder();
         // The end of the last contpte block that was checked.
         int blockEnd = 0;
@@ -136,7 +136,8 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
                 return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + page + ": " + conflict);
             }
             if (i >= blockEnd && isContiguous(descriptors[i])) {
-                // Rounds i down to the start of its block.
+                // Rounds i down to the start of its block. With blocks of 16 and the boundary at index 3, blocks start
+                // at -13, 3, 19 and so on.
                 int blockStart = i - Math.floorMod(i - tableBoundary, blockSize);
                 blockEnd = blockStart + blockSize;
                 // The block may reach beyond the pages under test. Only the part that was recorded is checked.
@@ -179,9 +180,9 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     }
 
     /**
-     * Checks the contpte block with the descriptors from {@code first} up to {@code end}. {@code first} is negative if
-     * the block starts before the pages under test, and the entries before these pages count as invalid. Returns the
-     * first rule that the block breaks, or null.
+     * Checks the contpte block with the descriptors from {@code first} up to {@code end}. Returns the first rule that
+     * the block breaks, or null. {@code first} is negative if the block starts before the pages under test. Entries
+     * with a negative index count as invalid.
      */
     private @Nullable ContpteRule firstBrokenRule(int first, int end, Consumer<String> onChecked) {
         List<@Nullable Descriptor> block = new ArrayList<>();
@@ -230,8 +231,8 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     }
 
     /**
-     * Returns a remark for the message about a wrong read by the next call. The remark gives the state of the PTE
-     * before the read, and the invariant that is broken. May be empty.
+     * Returns a remark to append to the failure's message if the next call has read a wrong value. The remark gives the
+     * state of the PTE before the read, and the invariant that is broken. May be empty.
      */
     String remarkOnWrongRead(Call nextCall, Violation.Mismatch wrong) {
         PteState state = pteStateBefore(nextCall, wrong.page());
@@ -247,8 +248,8 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
 
     /**
      * Returns the state of the PTE for one page of the next call. {@code page} counts from the call's first page.
-     * Returns null if these tables do not tell. That is so if the call is made by another process, if it races with
-     * other calls, or if the page is not readable.
+     * Returns null if the state is unknown, because the call is made by another process or races with other calls. Also
+     * returns null if the page is not readable.
      */
     private @Nullable PteState pteStateBefore(Call nextCall, int page) {
         int va = nextCall.va() + page;
@@ -270,8 +271,9 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
             }
             return vma.shared() ? PteState.SHARED_PTE : PteState.PRIVATE_PTE;
         }
-        // The page has contents elsewhere in two cases: the invalid PTE is not 0, and so is a swap entry or the like;
-        // or the VMA maps a file, which may hold the page although the PTE is empty.
-        return descriptor != 0 || vma.fileBacked() ? PteState.NOT_PRESENT : PteState.EMPTY;
+        // The PTE is invalid. If it is not 0, it is a swap entry or the like. If it is 0, a file may still hold the
+        // page.
+        boolean hasContentsElsewhere = descriptor != 0 || vma.fileBacked();
+        return hasContentsElsewhere ? PteState.NOT_PRESENT : PteState.EMPTY;
     }
 }

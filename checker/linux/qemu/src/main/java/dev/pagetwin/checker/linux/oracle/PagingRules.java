@@ -16,27 +16,30 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Two rules on the pages that a kernel keeps in memory:
+ * Checks two rules about which pages of a test program a kernel keeps in memory:
  *
  * <ul>
- *   <li>With swap to spare and nothing locked or pinned, a full reclaim leaves no page of the program resident.
+ *   <li>A <i>full reclaim</i>, which asks the kernel to reclaim all pages, leaves no page of the program resident. This
+ *       rule applies only if swap has room and nothing is locked or pinned.
  *   <li>Once the LRU batches are drained, a present small page in a locked VMA is mlocked.
  * </ul>
  *
- * <p>A program turns the rules on with {@code setup settled=checked}. They are then applied to the pages that each
- * {@code observe} call reports. Released kernels sometimes break both rules. So a broken rule counts against a patch
- * only if the unpatched kernel keeps the rule in the same program.
+ * <p>A program turns the rules on with the setting {@code settled=checked}, which also drains the LRU batches before
+ * each call. The program's {@code observe} calls report the state of its pages, and the rules judge these reports.
+ *
+ * <p>Released kernels sometimes break both rules. So a broken rule counts against a patch only if the unpatched kernel
+ * keeps the rule in the same program.
  */
 public final class PagingRules {
-    /** The pages that a full reclaim asks for in addition to the program's. They cover the executor's own memory. */
+    /** A full reclaim asks for this many extra pages, to cover the executor: our process that makes the calls. */
     private static final int EXECUTOR_PAGES = 256;
 
     /** How long a full reclaim may run. That is enough for it to visit every page. */
     private static final int FULL_RECLAIM_MICROSECONDS = 100_000;
 
     /**
-     * The arguments that make a program unfit for the rules: a call may end half-way, the VMAs are not known, or the
-     * pages are on no LRU list.
+     * The arguments that make a program unfit for the rules. With UNCHECKED, the VMAs are not known. With HUGETLB or
+     * DEVICE, the pages are on no LRU list. With the others, a call may end half-way.
      */
     private static final Set<Arg> UNFIT_ARGS =
             EnumSet.of(Arg.UNCHECKED, Arg.HUGETLB, Arg.DEVICE, Arg.FAIL_NTH, Arg.RACE, Arg.KILL, Arg.LIMIT);
@@ -58,12 +61,12 @@ public final class PagingRules {
         return KINDS.contains(failure.kind());
     }
 
-    /** Whether the rules can judge a program, once it has {@code settled=checked}. */
+    /** Whether the rules could judge this program if it turned them on. */
     public static boolean canJudge(Program program) {
         return UNFIT_ARGS.stream().noneMatch(program::uses);
     }
 
-    /** Returns a <i>full reclaim</i>: a call that asks the kernel to reclaim all pages of all processes. */
+    /** Returns the call for a full reclaim. {@code memory} is the specification's view of the program's VMAs. */
     public static Call fullReclaim(Memory memory) {
         int pages = EXECUTOR_PAGES + (int) vmas(memory).filter(Vma::mapped).count();
         return Call.of(CallType.RECLAIM)
@@ -82,7 +85,8 @@ public final class PagingRules {
         boolean mayLackSwap = calls.stream()
                 .anyMatch(call -> call.has(Arg.SWAP) && SMALL_SWAP_DEVICES.contains(call.valueText(Arg.SWAP)));
         boolean mayPin = calls.stream().anyMatch(call -> PINNING_CALLS.contains(call.type()));
-        return !mayLackSwap && !mayPin && !program.uses(Arg.FILE) && !hasLockedVma(memory);
+        boolean hasFileOnDisk = program.uses(Arg.FILE);
+        return !mayLackSwap && !mayPin && !hasFileOnDisk && !hasLockedVma(memory);
     }
 
     /** Whether the rule on mlock has any page to judge. */
@@ -101,11 +105,12 @@ public final class PagingRules {
     /**
      * Judges the pages that a call has reported. Returns null if they keep the rules, or if the rules do not apply.
      *
-     * @param number the call, counted from 1
+     * @param number the number of the call, counted from 1
      * @param memory the VMAs at that call
      */
     static @Nullable Failure check(Program program, Trace trace, int number, Memory memory) {
         Call call = program.calls().get(number - 1);
+        // With the argument VIEW, an observe call gives another kind of report than its usual one.
         if (!program.setup().is(Arg.SETTLED, "checked") || call.type() != CallType.OBSERVE || call.has(Arg.VIEW)) {
             return null;
         }
@@ -141,8 +146,8 @@ public final class PagingRules {
     }
 
     /**
-     * Whether a page still takes up a frame. The zero page, special pages and guard markers do not, although pagemap or
-     * mincore(2) report them.
+     * Whether a page still takes up a frame. "present" comes from pagemap, and "resident" from mincore(2). The zero
+     * page and special pages are present, and guard markers are resident, but none of these takes up a frame.
      */
     private static boolean takesMemory(PageState page) {
         return page.has("present")
@@ -152,14 +157,15 @@ public final class PagingRules {
 
     /**
      * Whether a present small page in a locked VMA is not mlocked. A kernel without /proc/kpageflags shows no flags at
-     * all, so only pages that show {@code uptodate} are judged.
+     * all, so every page would seem to lack the flag. Requiring the flag {@code uptodate} rules that case out.
      */
     private static boolean lacksMlockedFlag(PageState page, Vma vma) {
+        boolean showsFlags = page.has("uptodate");
         // "head" and "tail" mark the pages of a large folio.
-        boolean isSmallPage = page.has("uptodate") && !page.has("head") && !page.has("tail");
+        boolean isKnownSmallPage = showsFlags && !page.has("head") && !page.has("tail");
         return vma.has(Vma.Flag.LOCKED)
                 && page.has("present")
-                && isSmallPage
+                && isKnownSmallPage
                 && !page.has("zero")
                 && !page.has("mlocked");
     }

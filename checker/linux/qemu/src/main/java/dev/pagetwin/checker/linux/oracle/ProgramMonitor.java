@@ -19,11 +19,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * results cannot be judged. Instead:
  *
  * <ol>
- *   <li>The program runs once, while a {@link SliceJudge} looks for crashes, broken TLB rules and broken invariants.
+ *   <li>The program runs once. The guest reports what the kernel does in <i>slices</i> of a few million instructions,
+ *       and a {@link SliceJudge} looks in each slice for crashes, broken TLB rules and broken invariants.
  *   <li>If nothing has failed, the program is repeated for as long as one of the kernel's leak counters grows, such as
  *       the number of objects in a slab cache.
- *   <li>If a TLB rule was broken, all of this is done again, to collect kernel stacks for the report; see
- *       {@link SlicedMmuRules}.
+ *   <li>If a TLB rule was broken, a second pass repeats all of this. It collects the kernel stacks for the report,
+ *       which the first pass did not keep.
  * </ol>
  */
 public final class ProgramMonitor {
@@ -36,22 +37,22 @@ public final class ProgramMonitor {
     private static final Pattern POISONED_PAGES = Pattern.compile("HardwareCorrupted: +[1-9]");
 
     /**
-     * A caller can vary a run by starting the program later: with start number n, the guest first waits n times this
-     * long. The interval is not a multiple of the timer tick, so the timer interrupts hit the program at other places
-     * for each n.
+     * The unit of the delay before the program starts. A caller can vary a run by choosing another multiple of this
+     * delay. The unit is not a multiple of the timer tick, so each choice makes the timer interrupts hit the program at
+     * other places.
      */
     private static final int START_INTERVAL_MICROSECONDS = 412_300;
 
     /** The wait status of a program that has not ended. */
     private static final long NOT_ENDED = -1;
 
-    /** The executor, which starts the program in the guest, reports the program's end as the end of this call. */
+    /** The guest reports the end of the whole program as the end of the call with this number. */
     private static final int WHOLE_PROGRAM_CALL = 0;
 
-    /** Is told the progress and the output of a run, and can interrupt it. */
+    /** A listener for the progress and the output of a run. It can also interrupt the run. */
     @FunctionalInterface
     public interface Watcher {
-        /** Gets the instructions so far, and returns false to interrupt. */
+        /** Gets the number of instructions that have run so far. Returns false to interrupt the run. */
         boolean shouldContinue(long instructions);
 
         /**
@@ -63,7 +64,7 @@ public final class ProgramMonitor {
 
     private final Runner runner;
 
-    /** The instructions that each run of the program may take. */
+    /** The number of instructions that each run of the program may take. */
     private final long budget;
 
     private final Watcher watcher;
@@ -97,21 +98,21 @@ public final class ProgramMonitor {
      * Runs the user's program, which is already in the guest's file system, from the state right after the boot. Adds
      * the kernel code that runs to the runner's coverage.
      *
-     * @param start the number of the start time, from 0; see {@link #START_INTERVAL_MICROSECONDS}
+     * @param start the delay before the program starts, in units of {@link #START_INTERVAL_MICROSECONDS}
      * @param checksLeaks whether to repeat the program for as long as a leak counter grows
-     * @param budget the instructions that each repetition may take
+     * @param budget the number of instructions that each run of the program may take
      * @throws GuestException if QEMU fails, or the run is interrupted
      */
     public static Execution run(Runner runner, int start, boolean checksLeaks, long budget, Watcher watcher) {
         SlicedMmuRules firstPass = SlicedMmuRules.firstPass(runner);
         Execution execution = new ProgramMonitor(runner, budget, watcher, firstPass).execute(start, checksLeaks);
-        Breach breach = firstPass.breach();
-        if (breach == null) {
+        Breach brokenTlbRule = firstPass.breach();
+        if (brokenTlbRule == null) {
             return execution;
         }
         // The user has already seen the program's output, so the second pass reports only its progress.
         Watcher progressOnly = watcher::shouldContinue;
-        SlicedMmuRules secondPass = SlicedMmuRules.secondPass(runner, breach);
+        SlicedMmuRules secondPass = SlicedMmuRules.secondPass(runner, brokenTlbRule);
         return new ProgramMonitor(runner, budget, progressOnly, secondPass).execute(start, checksLeaks);
     }
 
@@ -165,7 +166,7 @@ public final class ProgramMonitor {
         return completion == null ? NOT_ENDED : completion.seen().result();
     }
 
-    /** Judges one slice of the trace. Returns the program's wait status if it has ended in this slice, or null. */
+    /** Judges one slice. If the program has ended in it, returns the completion with its wait status, and else null. */
     private Trace.@Nullable Completion judgeSlice(Trace slice, boolean isLast) {
         output.append(slice.text());
         Failure failure = sliceJudge.judge(slice, isLast);
@@ -200,12 +201,13 @@ public final class ProgramMonitor {
             runOnce(/* delay= */ 0);
             runs++;
             Usage before = usage;
+            // After a failure, the empty reading makes all counters seem to stand still, which ends the loop.
             usage = hasPassedSoFar() ? readCounters(consoleAfterRun) : Usage.NONE;
             Map<LeakCounter, Long> latest = usage.driftSince(before);
-            // The second run frees memory that the first run has left behind, which could hide a small leak.
-            boolean mayHideLeak = runs <= 2;
-            // Drop the counters that have stood still. After a failure that is all of them, which ends the loop.
-            if (!mayHideLeak || !hasPassedSoFar()) {
+            // Stop suspecting the counters that have stood still, but only from the third run on. The second run frees
+            // memory that the first run has left behind, which could hide a small leak.
+            boolean isThirdRunOrLater = runs >= 3;
+            if (isThirdRunOrLater || !hasPassedSoFar()) {
                 smallestDrift.keySet().retainAll(latest.keySet());
             }
             smallestDrift.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));

@@ -21,22 +21,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Finds regressions: things that work on the base, which is the kernel without the patch, and no longer work on the
  * patched kernel. The specification allows many results, so checking one kernel alone cannot find these. This class
- * therefore compares the runs of one program on both kernels. A regression is one of these:
+ * therefore compares the runs of one test program on both kernels. A regression is one of these:
  *
  * <ul>
- *   <li>a call has a result or reads a value that {@link Compatibility} rejects, given what the base did;
+ *   <li>a call does worse than on the base: for example, it fails or reads other data. {@link Compatibility} decides
+ *       which differences are acceptable;
  *   <li>the program completes on the base, and ends early with the patch;
  *   <li>the base keeps the {@link PagingRules}, and the patched kernel breaks one of them. These rules say that a full
  *       reclaim evicts every page, and that a page in a locked VMA is mlocked.
  * </ul>
  *
- * <p>A run <i>ends early</i> if it neither passes nor fails, for example because the kernel has refused the program's
- * settings.
+ * <p>A run is <i>abandoned</i> if it neither passes nor fails, for example because the kernel has refused the program's
+ * settings. An abandoned run <i>ends early</i> if bad luck, such as a race or a lack of memory, cannot be the reason.
  *
  * <p>A run on the base costs time, so callers first ask {@link #needsRunOnBase}, and only then {@link #findBetween}.
  */
 public final class Regression {
-    /** The number under which a trace has the result of the program's setup. */
+    /** The setup, which applies a program's settings, is call 0 in a trace. The other calls count from 1. */
     private static final int SETUP_CALL = 0;
 
     private Regression() {}
@@ -70,9 +71,10 @@ public final class Regression {
     private static boolean needsComparison(Program program, Call call, Observation seen) {
         // Arg.ERROR marks a call that is meant to fail.
         boolean unexpectedError = seen.result() < 0 && !call.has(Arg.ERROR);
-        // In an "unchecked" program, the specification does not judge what an access reads.
+        // A program with the setting UNCHECKED may read values that the specification does not predict.
         boolean uncheckedAccess =
                 program.setup().has(Arg.UNCHECKED) && call.type().isMemoryAccess();
+        // A read of /proc/PID/pagemap has returned less than the call asked for.
         boolean shortRead = Compatibility.readsPagemap(call) && seen.result() < call.len();
         // If a call passes an address with a tag, only the base tells whether the kernel should refuse it.
         return unexpectedError || shortRead || uncheckedAccess || call.tagsAddress();
@@ -98,9 +100,10 @@ public final class Regression {
         boolean lacksHugePages = program.setup().has(Arg.HUGETLB)
                 && setup != null
                 && Errno.text(setup.seen().result()).equals("ENOMEM");
-        // Some types of call pick pages that vary from boot to boot.
+        // Some types of call pick pages that vary from boot to boot, so two kernels cannot be compared on them.
         boolean hasIncomparableCall = startedCalls.stream()
                 .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
+        // The comparable part ends before the first race, SIGKILL or injected failure.
         boolean endsInComparablePart = startedCalls.size() <= Compatibility.comparableCalls(program);
         return endsInComparablePart && !lacksHugePages && !hasIncomparableCall;
     }
@@ -158,9 +161,12 @@ public final class Regression {
     }
 
     /**
-     * Whether the base's own value is garbage. pagetwin fills free pages with {@code STALE_DATA} and {@code STALE_TAG},
-     * so these values reveal uninitialised memory. In a mismatch between two kernels, {@code found()} is the patched
-     * kernel's value, and the only allowed value is the base's.
+     * Whether the base itself has read garbage. pagetwin fills free pages with {@code STALE_DATA} and {@code
+     * STALE_TAG}, so these values reveal uninitialised memory. {@code TORN} stands for a mix of bytes that no program
+     * writes.
+     *
+     * <p>In a mismatch between two kernels, {@code found()} is the patched kernel's value, and the only allowed value
+     * is the base's.
      */
     private static boolean baseReadsStaleMemory(Violation.Mismatch mismatch) {
         long onBase = mismatch.allowed().get(0);
@@ -193,7 +199,7 @@ public final class Regression {
             case SIGBUS -> "spurious SIGBUS";
             case SIGSEGV, TAG_CHECK -> "spurious SIGSEGV";
             case ERROR -> "failed access";
-            // The base has faulted and the patched kernel has not: it has read a page lost to a memory failure.
+            // Only the base has faulted. That is a regression only if the page was lost to a memory failure.
             case NONE -> "read of a poisoned page";
         };
     }
@@ -222,7 +228,7 @@ public final class Regression {
             return access.fault().ordinal() == mismatch.found();
         }
         Field field = mismatch.kind() == Violation.Kind.WRONG_TAGS ? Field.TAG : Field.DATA;
-        // The run must have read the same wrong data or tag from the same granule.
+        // The run must have read the same wrong data or tag from the same 16-byte granule.
         return access.fault() == Fault.NONE && access.content().get(field, mismatch.granule()) == mismatch.found();
     }
 
@@ -263,8 +269,8 @@ public final class Regression {
         Content content = Content.ZERO;
         for (Field field : Field.values()) {
             if (access.fault() == Fault.NONE && call.type().reads(field)) {
-                // A call reads either the one 16-byte granule that it names, or the whole page from granule 0 on.
-                // Copy these granules into the otherwise empty content.
+                // A call reads either the one 16-byte granule that it names, or the whole page. In the second case
+                // Arg.GRANULE is 0. Copy the granules that were read into the otherwise empty content.
                 int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
                 content = content.with(
                         field,

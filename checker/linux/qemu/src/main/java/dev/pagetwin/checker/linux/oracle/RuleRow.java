@@ -7,20 +7,26 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * One row of the table that lists the rules for page tables, and says how each is checked and tested. A rule is tested
- * by a <i>seeded bug</i>: a deliberate bug, in a kernel or in the model, that breaks it.
+ * One row of the table that pagetwin prints about its rules for page tables and TLBs. A row says how the rule is
+ * checked on a real kernel and in the Java model. It also names <i>seeded bugs</i>: deliberate bugs that break the
+ * rule, and so show that the check works.
  *
  * @param name the rule's title
  * @param sentence the rule in words
- * @param onKernels how the rule is checked on a kernel
- * @param bug the seeded bug of a kernel, as a case of {@code cases.toml}
- * @param modelBug a seeded bug of the model; empty if the model cannot have one
- * @param model how the model is checked for it, or why it is not
+ * @param onKernels how the rule is checked on a real kernel
+ * @param bug the kernel's seeded bug, by the name of its entry in {@code checker/linux/bench/cases.toml}
+ * @param modelBug the name of the model's seeded bug; empty if the model cannot have one
+ * @param model a phrase that says how the model is checked for this rule, or why it is not; see {@link #inModel}
  */
 public record RuleRow(String name, String sentence, KernelCheck onKernels, String bug, String modelBug, String model) {
-    // The texts for the component "model" that are not specific to one rule.
+    // Common phrases for the component "model".
+
+    /** The model is checked by the same rule as a kernel. */
     private static final String BY_SAME_RULE = "by the same rule";
+
+    /** Breaking the rule is not a failure. The report only asks the user to review it. */
     private static final String ONLY_FOR_REVIEW = "it only asks for review";
+
     private static final String BY_COMPARISON = "by comparing PTEs and folios with the specification";
 
     /** A row for each {@link MmuRule}, and one for the rule for hugetlb. */
@@ -30,15 +36,20 @@ public record RuleRow(String name, String sentence, KernelCheck onKernels, Strin
                             HugetlbRule.TITLE,
                             HugetlbRule.SENTENCE,
                             KernelCheck.PAGE_TABLES,
-                            "trial.hugetlb-clears-one",
-                            "",
-                            "it has no hugetlb")))
+                            /* bug= */ "trial.hugetlb-clears-one",
+                            /* modelBug= */ "",
+                            /* model= */ "it has no hugetlb")))
             .toList();
 
-    private RuleRow(MmuRule rule, String trial, String modelBug, String model) {
-        this(rule.title(), rule.sentence(), rule.onKernels(), "trial." + trial, modelBug, model);
+    /** @param kernelBug the name of the kernel's seeded bug, without the prefix "trial." that it has in cases.toml */
+    private RuleRow(MmuRule rule, String kernelBug, String modelBug, String model) {
+        this(rule.title(), rule.sentence(), rule.onKernels(), "trial." + kernelBug, modelBug, model);
     }
 
+    /**
+     * Returns the row of a rule. After the rule come the kernel's seeded bug, the model's seeded bug or "", and the
+     * phrase about the model. Some of the kernel's bugs are named after the rule's title.
+     */
     private static RuleRow of(MmuRule rule) {
         return switch (rule) {
             case BREAK_BEFORE_MAKE -> new RuleRow(rule, "contpte-no-flush", "convert-forgets-flush", BY_SAME_RULE);

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs test programs on one kernel image in QEMU, and checks each run. The search for failures, and the code that
- * confirms and shrinks failing programs, reach a kernel through this class. Not thread-safe.
+ * Runs test programs on one kernel image in QEMU, and checks each run. The search for failures uses this class, and so
+ * does the code that confirms and shrinks failing programs. Not thread-safe.
  *
  * <p>A {@link Program} is a setup, which chooses settings such as the swap device, and a list of calls. The <i>initial
  * state</i> is the guest right after its boot. There are four ways to run a program:
@@ -33,7 +33,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #pauseAfter} stops after a program's calls, and {@link #resume} tries further calls from there.
  * </ul>
  *
- * <p>Runs are deterministic: a method that starts from the initial state always gives the same answer.
+ * <p>Runs are deterministic: a method that starts from the initial state always gives the same answer. The runner also
+ * adds up the work that all runs have done ({@link #cost()}), and which kernel code they have reached ({@link
+ * #coverage()}).
  *
  * <p>Every method that needs the guest boots a VM if necessary. So it throws {@link Crash} if the kernel crashes before
  * any call, and {@link GuestException} if QEMU fails.
@@ -57,7 +59,7 @@ public final class Runner implements AutoCloseable {
     /** One unit of {@link #cost()}: the number of instructions that an average call executes. */
     private static final int INSTRUCTIONS_PER_CALL = 40_000;
 
-    /** How much faster than other code QEMU runs hibernation's loops, which copy memory. */
+    /** QEMU runs hibernation's loops, which copy memory, this many times as fast as other code. */
     private static final int HIBERNATION_SPEEDUP = 3;
 
     private final Vm.Image image;
@@ -66,7 +68,10 @@ public final class Runner implements AutoCloseable {
     private final BootedVms vms;
     private final TraceJudge traceJudge;
 
-    /** A cache that all {@link LeakDetector}s share: for each setup, the leak counters after that setup alone. */
+    /**
+     * For each setup, the leak counters (such as the objects in each slab cache) after that setup and no calls. All
+     * {@link LeakDetector}s share this cache.
+     */
     private final Map<Call, Usage> usageAfterSetup = new HashMap<>();
 
     private long cost;
@@ -86,6 +91,8 @@ public final class Runner implements AutoCloseable {
     /**
      * Runs the {@code earlier} programs and then a program, without a leak check. If an earlier program crashes the
      * kernel, returns the outcome of that program.
+     *
+     * @param profile whether the trace records the timing of each call
      */
     public Outcome run(List<Program> earlier, Program program, boolean profile) {
         if (vms.hasSnapshotAfter(earlier)) {
@@ -155,10 +162,10 @@ public final class Runner implements AutoCloseable {
 
     /**
      * Runs a program's calls from the initial state, and pauses it with its processes alive. {@link Outcome#isPaused}
-     * tells whether it got that far. Pausing after the same program again only restores a snapshot.
+     * tells whether it got that far. A second call with the same program is cheap, since it only restores a snapshot.
      *
-     * @param earlier a program to run first, followed by the kernel's deferred work; or null. If the kernel crashes
-     *     there, the outcome of {@code earlier} is returned
+     * @param earlier a program to run first, or null. After it, the kernel gets time to finish its deferred work. If
+     *     the kernel crashes in either, the outcome of {@code earlier} is returned
      */
     public Outcome pauseAfter(@Nullable Program earlier, Program program) {
         Outcome cached = vms.outcomePausedInSnapshot();
@@ -177,7 +184,8 @@ public final class Runner implements AutoCloseable {
         // No program is paused yet, so resume() runs this program from its first call.
         Outcome outcome = resume(program, /* unchecked= */ false);
         if (outcome.isPaused()) {
-            // The snapshot is recognised by the program alone, so it cannot be reused if an earlier program has run.
+            // The test at the top of this method compares only the main program. So a snapshot that also holds the
+            // effects of an earlier program must not be offered for reuse.
             vms.saveSnapshotOfPause(earlier == null ? outcome : null);
         }
         return outcome;
@@ -187,14 +195,14 @@ public final class Runner implements AutoCloseable {
      * Continues a paused program, and pauses it again.
      *
      * @param program the paused program with further calls appended
-     * @param unchecked whether the specification leaves one of the calls undefined, so that only crashes count
+     * @param unchecked true if the specification does not define the result of some call. Only crashes count then
      */
     public Outcome resume(Program program, boolean unchecked) {
         Trace trace = vm().runTo(program, program.calls().size(), /* profile= */ false);
         return traceJudge.judge(unchecked ? program.asUnchecked() : program, trace);
     }
 
-    /** Resumes a paused program, and records the timing of each call in the trace. Only crashes count. */
+    /** Like {@link #resume} with {@code unchecked}, but also records the timing of each call in the trace. */
     public Outcome resumeWithTiming(Program program) {
         Trace trace = vm().runTo(program, program.calls().size(), /* profile= */ true);
         return traceJudge.judge(program.asUnchecked(), trace);
@@ -237,8 +245,8 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Returns the errors that the executor, our program in the guest, has while it boots and reads the leak counters.
-     * Leaves the VM in the initial state.
+     * Returns the errors that the executor runs into during the boot and a first reading of the leak counters. The
+     * executor is our program in the guest. Leaves the VM in the initial state.
      *
      * @throws Crash if the kernel crashes meanwhile
      */
@@ -270,7 +278,7 @@ public final class Runner implements AutoCloseable {
         return trace;
     }
 
-    /** Returns the kernel's functions in the order of their instructions. The first call resets the VM. */
+    /** Returns the kernel's functions in the order of their addresses. The first call resets the VM. */
     public List<KernelFunction> functions() {
         return symbols().functions();
     }
@@ -331,8 +339,9 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Does work without adding it to {@link #cost()} or {@link #coverage()}. This is for work that fills a cache, since
-     * a run must have the same cost and coverage whether or not the cache was full. The work sees both start from zero.
+     * Does work without adding it to {@link #cost()} or {@link #coverage()}. This is for work that fills a cache: a run
+     * must have the same cost and coverage whether the cache had the result or not. While the work runs, the cost and
+     * the coverage start from zero, so the work can measure its own share.
      */
     <T> T withoutAccounting(Supplier<T> work) {
         long costBefore = cost;
@@ -354,7 +363,7 @@ public final class Runner implements AutoCloseable {
         vms.releaseAll();
     }
 
-    /** The kernel crashed while it booted, or with no call made. */
+    /** The kernel has crashed while it booted, or at some other time before a program made any call. */
     public static final class Crash extends RuntimeException {
         private static final long serialVersionUID = 1L;
         private final transient Failure failure;

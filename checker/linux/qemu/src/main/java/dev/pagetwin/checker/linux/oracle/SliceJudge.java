@@ -10,11 +10,11 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Judges the trace of a user's program for {@link ProgramMonitor}: looks for crashes, broken rules for page tables and
- * TLBs, and broken invariants.
+ * Judges what the kernel does while a user's own executable runs in the guest. It looks for crashes, broken rules for
+ * page tables and TLBs, and broken invariants of the specification. {@link ProgramMonitor} runs the program.
  *
- * <p>The guest delivers its trace in <i>slices</i> of some million instructions. Each slice is judged and then dropped,
- * so that a long run needs no more memory than a short one.
+ * <p>The guest delivers its trace in <i>slices</i> of a few million instructions. Each slice is judged and then
+ * dropped, so that a long run needs no more memory than a short one.
  */
 final class SliceJudge {
     private final Runner runner;
@@ -31,7 +31,7 @@ final class SliceJudge {
 
     private long instructionCount;
 
-    /** The number of dumps of the kernel's pages and swap slots so far, on which the invariants are checked. */
+    /** How many dumps of the kernel's pages and swap slots have arrived. The invariants are checked on each dump. */
     private long stateCount;
 
     SliceJudge(Runner runner, SlicedMmuRules mmuRules) {
@@ -53,7 +53,7 @@ final class SliceJudge {
         if (failure == null) {
             failure = StateChecks.of(slice.states()).failure();
         }
-        // The calls of a user's program have no numbers.
+        // A failure normally names the call of a test program. We do not know the calls of a user's program.
         return failure == null ? null : failure.withCall(Failure.NO_CALL);
     }
 
@@ -81,7 +81,7 @@ final class SliceJudge {
         return crash;
     }
 
-    /** Says for the report how much was checked so far, and lists the executor's errors that the boot did not have. */
+    /** Says for the report how much was checked so far. Also lists the executor's errors, except those of the boot. */
     String describeChecks() {
         String checked = String.format(
                 Locale.ROOT,
@@ -89,6 +89,7 @@ final class SliceJudge {
                 instructionCount,
                 mmuRules.eventCount(),
                 stateCount);
+        // The CPU's level of FEAT_BBM says how far it relaxes Arm's break-before-make rule.
         OptionalInt bbmLevel = mmuRules.bbmLevel();
         if (bbmLevel.isPresent()) {
             checked += "; BBM level " + bbmLevel.getAsInt();

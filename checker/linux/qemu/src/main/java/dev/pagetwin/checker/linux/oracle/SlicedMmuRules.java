@@ -15,16 +15,17 @@ import java.util.OptionalInt;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks the rules for page tables and TLBs on a trace that arrives in slices, for {@link SliceJudge}. A broken rule is
- * called a <i>breach</i>.
+ * Checks the rules for page tables and TLBs, such as break-before-make, during a long run of a kernel. The run's
+ * events, such as page table stores and TLB flushes, arrive in batches called <i>slices</i>. Each slice is dropped
+ * after it is checked. A broken rule is called a <i>breach</i>.
  *
- * <p>The report of a breach shows the kernel stacks of its events, such as a page table store. By the time the breach
- * is found, the slice with that store may have been dropped. So a breach takes two passes over the same run:
+ * <p>The report of a breach shows the kernel stacks of the events that led to it. By the time the breach is found, the
+ * slices with those events may have been dropped. So the same run is made twice:
  *
  * <ol>
  *   <li>The first pass only finds the {@link #breach}.
- *   <li>The second pass is given that breach's events. Runs are deterministic, so it meets them again, keeps their
- *       stacks, and returns the breach as a failure.
+ *   <li>The second pass is given that breach's events. Runs are deterministic, so the same events occur again. This
+ *       pass keeps their stacks, and returns the breach as a failure.
  * </ol>
  */
 final class SlicedMmuRules {
@@ -36,7 +37,10 @@ final class SlicedMmuRules {
     /** Where in the kernel each of the {@link #breachEvents} has happened, with its stack. */
     private final Map<MmuEvent, MmuTrace.Origin> origins = new IdentityHashMap<>();
 
-    /** Keeps the rules' state between slices. Null until the first events arrive, which bring {@link #bbmLevel}. */
+    /**
+     * Applies the rules, and keeps their state between slices. Null until the first slice with events, since it needs
+     * the {@link #bbmLevel} that this slice reports.
+     */
     private MmuChecks.@Nullable Feed ruleChecker;
 
     /** The CPU's level of FEAT_BBM, which says how far it relaxes Arm's break-before-make rule. */
@@ -69,14 +73,17 @@ final class SlicedMmuRules {
         if (flush != null) {
             events.add(flush);
         }
-        MmuEvent other = breach.other();
-        if (other != null) {
-            events.add(other);
+        MmuEvent laterEvent = breach.other();
+        if (laterEvent != null) {
+            events.add(laterEvent);
         }
         return events;
     }
 
-    /** Checks the events of one slice. Returns a breach as a failure in the second pass, and otherwise null. */
+    /**
+     * Checks the events of one slice. In the second pass, returns the failure if there is a breach. The first pass
+     * always returns null, and only stores the breach for {@link #breach()}.
+     */
     @Nullable
     Failure check(MmuTrace slice) {
         if (slice.events().isEmpty()) {
@@ -90,8 +97,8 @@ final class SlicedMmuRules {
         MmuChecks.Feed checker = ruleChecker;
         if (checker == null) {
             bbmLevel = slice.bbmLevel();
-            // An exemption excuses a broken rule for certain calls, such as MADV_FREE dropping a dirty bit. The
-            // program's calls are unknown, so all exemptions are granted.
+            // Certain system calls are exempt from a rule: for example, MADV_FREE may drop a dirty bit. We do not know
+            // which calls the running program makes, so all exemptions are granted.
             checker = new MmuChecks.Feed(bbmLevel, EnumSet.allOf(Exemption.class));
             ruleChecker = checker;
         }
@@ -99,7 +106,10 @@ final class SlicedMmuRules {
         rulesForReview = checks.forReview();
         Breach found = checks.firstFailure();
         breach = found;
-        return found == null || isFirstPass ? null : BreachReport.of(found, this::originOf, runner.symbols());
+        if (found == null || isFirstPass) {
+            return null;
+        }
+        return BreachReport.of(found, this::originOf, runner.symbols());
     }
 
     private void keepStacksOfBreachEvents(MmuTrace slice) {
@@ -125,7 +135,7 @@ final class SlicedMmuRules {
         return breach;
     }
 
-    /** The rules that were broken without known harm. They are not failures. */
+    /** The rules that were broken without known harm. They are not failures, but the user is asked to review them. */
     List<String> rulesForReview() {
         return rulesForReview;
     }

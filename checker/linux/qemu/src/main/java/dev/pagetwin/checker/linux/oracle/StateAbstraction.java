@@ -33,8 +33,9 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * Translates a {@link GuestState}, the frames, swap slots and mappings that our QEMU plugin has read from a kernel,
- * into a {@link Machine} of the specification. {@link StateChecks} can then apply the specification's invariants to it.
+ * Translates the state of a real kernel into a state of the specification, so that the specification's invariants can
+ * be checked on it. The input is a {@link GuestState}: the frames, swap slots and mappings that our QEMU plugin has
+ * read from the kernel. The output is a {@link Machine}.
  *
  * <p>The n-th frame, slot or mapping of the guest becomes PFN, slot or virtual address n. The translation keeps only
  * what the invariants need:
@@ -48,10 +49,12 @@ import java.util.function.IntPredicate;
 final class StateAbstraction {
     private static final MmId MM = MmId.of(0);
 
-    /** The page size for decoding descriptors. The bits that matter here are the same for every page size. */
+    /** The page size for decoding a PTE. The bits that matter here are the same for every page size. */
     private static final int ANY_PAGE_SIZE = 4096;
 
     private final GuestState guest;
+
+    /** The translation so far. A machine is immutable, so each addition replaces it. */
     private Machine machine;
 
     private StateAbstraction(GuestState guest, Machine machine) {
@@ -64,7 +67,7 @@ final class StateAbstraction {
         int frames = Math.max(1, guest.frames().size());
         int slots = Math.max(1, guest.slots().size());
         int vas = Math.max(frames, guest.mappings().size());
-        // Only the numbers of addresses, frames, slots and file offsets matter. All other bounds are minimal.
+        // Bounds give the size of a machine. Only the numbers of addresses, frames, slots and file offsets matter here.
         int fileOffsets = frames + slots;
         Bounds bounds = new Bounds(
                 /* mms= */ 1,
@@ -80,18 +83,18 @@ final class StateAbstraction {
                 /* devices= */ 1,
                 /* cont= */ 0,
                 /* regions= */ List.of());
-        StateAbstraction state = new StateAbstraction(guest, Machine.boot(bounds));
+        StateAbstraction builder = new StateAbstraction(guest, Machine.boot(bounds));
         for (int i = 0; i < guest.frames().size(); i++) {
-            state.addFrame(Pfn.of(i), guest.frames().get(i));
+            builder.addFrame(Pfn.of(i), guest.frames().get(i));
         }
         for (int i = 0; i < guest.slots().size(); i++) {
-            state.addSlot(SlotId.of(i), guest.slots().get(i));
+            builder.addSlot(SlotId.of(i), guest.slots().get(i));
         }
         for (int i = 0; i < guest.mappings().size(); i++) {
-            state.machine = state.machine.withPte(
-                    MM, Va.of(i), state.pte(guest.mappings().get(i)));
+            builder.machine = builder.machine.withPte(
+                    MM, Va.of(i), builder.pte(guest.mappings().get(i)));
         }
-        return state.machine;
+        return builder.machine;
     }
 
     /**
@@ -100,7 +103,7 @@ final class StateAbstraction {
      */
     static Machine pmdMapping(Mapping mapping) {
         int pages = 2;
-        int folios = mapping.blockFolios();
+        int folios = mapping.blockFolios(); // 1 or 2
         int folioOrder = pages - folios; // one folio of order 1, or two folios of order 0
         Bounds bounds = new Bounds(
                 /* mms= */ 1,
@@ -120,7 +123,7 @@ final class StateAbstraction {
             machine = machine.withPte(MM, Va.of(i), pte);
         }
         // A Leaf marks the two PTEs as one PMD mapping.
-        return machine.withMm(MM, machine.mm(MM).withLeaf(Va.of(0), new Leaf(1)));
+        return machine.withMm(MM, machine.mm(MM).withLeaf(Va.of(0), new Leaf(/* order= */ 1)));
     }
 
     /**
@@ -128,13 +131,14 @@ final class StateAbstraction {
      * entered in the file, and a pinned anonymous page gets a pin.
      */
     private void addFrame(Pfn id, Frame frame) {
-
-        machine = machine.withPage(id, new Page(0, machine.blank().tags(), tagState(frame), frame.is(Flag.EXCLUSIVE)));
+        Page page = new Page(/* data= */ 0, machine.blank().tags(), tagState(frame), frame.is(Flag.EXCLUSIVE));
+        machine = machine.withPage(id, page);
+        // An OWNERLESS frame is allocated, but is neither anonymous nor in a file.
         if (frame.is(Flag.FREE) || frame.is(Flag.OWNERLESS)) {
             return;
         }
         SlotId swapCacheSlot = frame.slot() == GuestState.NO_SLOT ? null : slotIdOf(frame.slot());
-        machine = machine.withFolio(id, Folio.of(0).withSlot(swapCacheSlot));
+        machine = machine.withFolio(id, Folio.of(/* order= */ 0).withSlot(swapCacheSlot));
         if (!frame.is(Flag.ANONYMOUS)) {
             machine = machine.withFile(machine.file().with(Offset.of(id.index()), new FileEntry.Resident(id)));
         } else if (frame.is(Flag.PINNED)) {
@@ -152,8 +156,9 @@ final class StateAbstraction {
     }
 
     /**
-     * Returns the state of a slot. The plugin does not search the swap cache. So a slot that the kernel marks as
-     * cached, but that no reported frame holds, is taken to be in the swap slot cache.
+     * Returns the state of a slot. The kernel's mark "cached" can mean two things: a page in the swap cache has the
+     * slot, or the slot is unused and waits in the per-CPU swap slot cache. The plugin does not search the swap cache.
+     * So the second meaning is assumed unless one of the reported frames has the slot.
      */
     private SlotState slotState(SlotId id, Use use) {
         if (use == Use.FREE) {
@@ -165,7 +170,7 @@ final class StateAbstraction {
 
     private void addSlot(SlotId id, GuestState.Slot slot) {
         SlotState state = slotState(id, slot.use());
-        machine = machine.withSlot(id, new Slot(state, 0));
+        machine = machine.withSlot(id, new Slot(state, /* data= */ 0));
         if (slot.use() == Use.SHMEM) {
             // In the file, the swapped-out pages follow the frames. bounds().pages() is the number of frames.
             Offset offset = Offset.of(machine.bounds().pages() + id.index());
@@ -205,8 +210,11 @@ final class StateAbstraction {
 
     /**
      * Returns the kernel's own reference counts, map counts and swap counts, for the invariants to compare with the
-     * machine. LRU batches, pipes and buffers hold references that the plugin cannot see. So a reference count is
-     * capped at the value that the machine expects, and only a count that is too low can fail.
+     * machine.
+     *
+     * <p>A reference count may rightly be higher than the machine expects, because LRU batches, pipes and buffers hold
+     * references that the plugin cannot see. So each reference count is capped at the expected value, and only a count
+     * that is too low can fail.
      */
     static Accounting accounting(GuestState guest, Machine machine) {
         List<Frame> frames = guest.frames();
@@ -223,7 +231,12 @@ final class StateAbstraction {
         IdMap<SlotId, Integer> swapCounts = IdMap.of(
                 machine.bounds().slotIds(),
                 id -> slots.isEmpty() ? 0 : (int) slots.get(id.index()).count());
-        return new Accounting(references, mapCounts, swapCounts, IdMap.empty(List.of()), freeSlotsWithTags(slots));
+        return new Accounting(
+                references,
+                mapCounts,
+                swapCounts,
+                /* storageUsers= */ IdMap.empty(List.of()),
+                /* leakedTags= */ freeSlotsWithTags(slots));
     }
 
     /** The names of the free slots that still have saved tags, which is leaked tag storage. */

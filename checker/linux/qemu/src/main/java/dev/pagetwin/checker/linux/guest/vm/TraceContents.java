@@ -19,10 +19,12 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 
 /**
- * Decodes the messages of the QEMU plugin, and stores their contents for one {@link Trace}. The trace is the public,
- * read-only view of these fields, and its accessors document them.
+ * Decodes and stores what a guest reports in reply to one request, such as running a test program. The reports arrive
+ * as messages from pagetwin's QEMU plugin. Some start at the <i>executor</i>, our program in the guest, which makes the
+ * test program's system calls and memory accesses (its <i>calls</i>).
  *
- * <p>{@link Protocol.Message} describes each message, and {@link ProtocolHeader} declares the payloads as C structs.
+ * <p>{@link Trace} is the public, read-only view of these fields. {@link Protocol.Message} describes each message, and
+ * {@link ProtocolHeader} declares the payloads as C structs.
  */
 final class TraceContents {
     /** Matches a character that is not printable ASCII. A broken kernel can send any bytes. */
@@ -31,16 +33,36 @@ final class TraceContents {
     /** A character that is not printable ASCII, a newline or a tab. */
     private static final String UNPRINTABLE_IN_LOG = "[^\n\t -~]";
 
-    // Reports about single calls, by the number of the call.
+    // Reports about single calls. The key is the number of the call.
+
+    /** What the call has read from each page, or the fault that it took there. */
     private final Map<Integer, List<Observation.Access>> accesses = new HashMap<>();
+
+    /** The result of each call that has returned. */
     final Map<Integer, Completion> completions = new HashMap<>();
+
+    /** The PTEs of the pages under test, after the call. */
     final Map<Integer, long[]> pageTables = new HashMap<>();
+
+    /** The moments during the call at which a racing call could start. */
     final Map<Integer, List<Point>> preemptionPoints = new HashMap<>();
+
+    /** The number of instructions from the start of the call to its first interrupt. */
     final Map<Integer, Integer> firstInterrupts = new HashMap<>();
+
+    /** The call's accesses to kernel memory. */
     final Map<Integer, Footprint> footprints = new HashMap<>();
+
+    /** One {@code struct page_state} for each page that the call has inspected. */
     final Map<Integer, long[]> pageStates = new HashMap<>();
+
+    /** The numbers of instructions, TLB invalidations and page faults. */
     final Map<Integer, Cost> costs = new HashMap<>();
+
+    /** The contents of the files that were read, or a program's output. */
     final Map<Integer, StringBuilder> texts = new TreeMap<>();
+
+    /** The kernel's frames, swap slots and mappings after the call. */
     final SortedMap<Integer, GuestState> states = new TreeMap<>();
 
     // Reports about the whole request.
@@ -51,7 +73,11 @@ final class TraceContents {
     final List<Hooks.InterruptedStack> interruptedStacks = new ArrayList<>();
     final Set<ExecutorError> errors = new LinkedHashSet<>();
     long instructions;
+
+    /** How often the plugin could not read one of the {@link #states}, because the kernel was busy. */
     int skippedStates;
+
+    /** Whether the plugin has installed its fast paths, which speed up QEMU. */
     boolean hasFastPaths;
 
     // How the request has ended.
@@ -59,7 +85,10 @@ final class TraceContents {
     long[] stalledStack = {};
     long waitStatus;
 
-    /** Copies the results of the calls before a pause. The fields that are not copied start afresh at each pause. */
+    /**
+     * Prepares to continue a program that has paused between two calls: copies the results from before the pause. The
+     * fields that are not copied start empty.
+     */
     void continueFrom(TraceContents beforePause) {
         completions.putAll(beforePause.completions);
         pageTables.putAll(beforePause.pageTables);
@@ -83,7 +112,8 @@ final class TraceContents {
             case POINT -> addPreemptionPoint(call, payload);
             case INTERRUPT -> firstInterrupts.put(call, (int) payload.getLong());
             case FOOTPRINT -> footprints.put(call, Footprint.decode(payload));
-            // In this message, the place of the call's number holds the index of the setting.
+            // A setting is a write to a sysctl or the like at boot. In this message, "call" is the index of the
+            // setting.
             case REFUSED_SETTING -> errnoByRefusedSetting.put(call, payload.getLong());
             case ERROR -> addError(payload);
             case WORK -> instructions += payload.getLong();
@@ -106,8 +136,9 @@ final class TraceContents {
             case LOG -> addLogRecord(call, payload);
             case ENTRY -> addInterruptedStack(call, payload);
             case FAST_PATHS -> hasFastPaths = true;
-            // The plugin sends STEP only if the program pauses there, and RESET when a panic resets the machine.
+            // The plugin sends STEP only when the program pauses between two calls.
             case STEP -> end = End.PAUSED;
+            // A panic resets the machine.
             case RESET -> end = End.PANICKED;
             case DIED -> {
                 waitStatus = payload.getLong();
@@ -117,8 +148,8 @@ final class TraceContents {
                 stalledStack = longs(payload);
                 end = End.STALLED;
             }
-            // These messages never reach a trace: Guest handles some itself, and the others go only from the executor
-            // to the plugin.
+            // These messages never get here. The class Guest handles some of them, and the others go only from the
+            // executor to the plugin.
             case READY, FETCH_SETTING, FETCH, BEGIN, LACKING, STOPPED ->
                 throw new IllegalArgumentException(type.name());
         }
@@ -139,22 +170,24 @@ final class TraceContents {
         Observation seen = new Observation(payload.getLong(), accesses.getOrDefault(call, List.of()));
         long startTime = payload.getLong();
         long endTime = payload.getLong();
-        boolean injected = payload.getShort() != 0;
-        // The executor sends the errno as a positive number.
+        boolean failureInjected = payload.getShort() != 0;
+        // A detour is a deviation from making one plain system call, such as a retry. It can hide an error that the
+        // kernel has returned. The executor sends that hidden errno as a positive number.
         int hiddenError = -payload.getShort();
         Set<Detour> detours = Detour.inMask(payload.getInt());
-        completions.put(call, new Completion(seen, startTime, endTime, injected, detours, hiddenError));
+        completions.put(call, new Completion(seen, startTime, endTime, failureInjected, detours, hiddenError));
     }
 
     /** Decodes a {@code struct point}. */
     private void addPreemptionPoint(int call, ByteBuffer payload) {
         List<Point> points = preemptionPoints.computeIfAbsent(call, unused -> new ArrayList<>());
-        int delay = payload.getInt();
+        int instructionsSinceCallStart = payload.getInt();
         int instruction = payload.getInt();
-        int context = payload.getInt();
-        points.add(new Point(delay, instruction, context));
+        int stackHash = payload.getInt();
+        points.add(new Point(instructionsSinceCallStart, instruction, stackHash));
     }
 
+    /** Decodes the failure of an operation that the executor needed for its own work, such as a mount. */
     private void addError(ByteBuffer payload) {
         long result = payload.getLong();
         String request = StandardCharsets.ISO_8859_1.decode(payload).toString();

@@ -7,16 +7,24 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A booted kernel that runs test programs, and can return to an earlier state. It is deterministic: its answers depend
- * only on the requests since its initial state.
+ * A booted kernel that runs test programs, and can return to an earlier state. Its <em>initial state</em> is the state
+ * right after the boot. It is deterministic: its answers depend only on the requests since that state.
  *
- * <p>A {@link Program} is a list of calls, such as mmap or a store, after a <em>setup</em> call that configures the
- * guest. Each request returns a {@link Trace}. Not thread-safe. Every method may throw {@link GuestException}.
+ * <p>A VM runs two kinds of program:
+ *
+ * <ul>
+ *   <li>A test {@link Program} is a list of calls, such as mmap or a store, after a <em>setup</em> call that
+ *       configures the guest. See {@link #run} and {@link #runTo}.
+ *   <li>A <em>user's program</em> is an ordinary executable file. See {@link #execute} and {@link #proceed}.
+ * </ul>
+ *
+ * <p>Each request returns a {@link Trace} of what the guest has done. Not thread-safe. Every method may throw {@link
+ * GuestException}.
  */
 public interface Vm extends AutoCloseable {
     /** A kernel that can be booted. */
     interface Image {
-        /** Boots with those settings of a program's setup that are decided at boot. See {@link Vm#bootTrace()}. */
+        /** Boots a VM. Uses only those settings of the setup that are fixed at boot, such as the number of CPUs. */
         Vm boot(Call setup);
 
         /**
@@ -26,37 +34,39 @@ public interface Vm extends AutoCloseable {
             return vm.read("/proc/kallsyms").text();
         }
 
-        /** Computes something that depends only on this kernel. An image may remember one value of each type. */
+        /** Computes a value that depends only on this kernel. An image may cache one such value for each type. */
         default <T extends Record> T remembered(Class<T> type, Supplier<T> compute) {
             return compute.get();
         }
 
-        /** Takes back a VM that was booted for this setup. */
+        /** Takes back a VM that was booted for this setup. An image may keep the VM for reuse. */
         default void release(Call setup, Vm vm) {
             vm.close();
         }
 
         /**
-         * The instructions that a patch has changed. For the unpatched kernel, these are the instructions that the
-         * patch will change or delete. Empty if unknown.
+         * The instructions that a patch has changed, with one bit for each kernel instruction. For the unpatched
+         * kernel, these are the instructions that the patch will change or delete. Empty if unknown.
          */
         default BitSet changedCode() {
             return new BitSet();
         }
 
         /**
-         * The same kernel in slower VMs, whose profiled runs record a {@link Footprint}. Null if the kernel's
-         * {@link Layout} does not allow that.
+         * Returns an image of the same kernel whose VMs can record each call's accesses to kernel memory (its
+         * {@link Footprint}), and are slower. Returns null if we do not know enough about where this kernel keeps its
+         * data (its {@link Layout}).
          */
         default @Nullable Image recordingFootprints() {
             return null;
         }
 
         /**
-         * The same kernel in VMs whose traces have a {@link GuestState} after each step.
+         * Returns an image of the same kernel whose VMs report the kernel's frames, swap slots and mappings (a
+         * {@link GuestState}) after each call.
          *
-         * @param stockLayout supplies the layout of a distribution's kernel, and is used only if this image has none.
-         *     An image may remember the answer
+         * @param stockLayout supplies the layout of a distribution's kernel. It is called only if this image has no
+         *     layout of its own, and its result may be cached
          */
         default Image readingState(Supplier<Layout> stockLayout) {
             return this;
@@ -93,10 +103,17 @@ public interface Vm extends AutoCloseable {
      */
     void restore();
 
-    /** Runs a program; with {@code profile} it also records the preemption points of each call. */
+    /**
+     * Runs a test program to its end.
+     *
+     * @param profile whether to record the moments in each call at which a racing call could start
+     */
     Trace run(Program program, boolean profile);
 
-    /** Runs a whole program with hooks. By default the hooks are ignored, which suits a VM that runs no real kernel. */
+    /**
+     * Runs a test program to its end with hooks, which are actions at the entry of certain kernel functions, such as
+     * stopping for gdb. By default the hooks are ignored, which suits a VM that runs no real kernel.
+     */
     default Trace run(Program program, Hooks hooks) {
         return run(program, /* profile= */ false);
     }
@@ -104,9 +121,11 @@ public interface Vm extends AutoCloseable {
     /**
      * Runs a program's setup and its first calls, and pauses it. The trace then ends in {@link Trace.End#PAUSED}.
      *
-     * <p>A paused program can be saved and restored. This method and {@link #run} continue it, and their traces begin
-     * with what it has done so far. They accept any program that has the same calls up to the pause, provided that
-     * either both programs have a race or neither has.
+     * <p>A paused program can be saved and restored. To continue it, call this method or {@link #run} with any program
+     * that has the same calls up to the pause. The new trace then also includes the results from before the pause.
+     *
+     * <p>A <em>race</em> is a group of calls that run concurrently. The new program must have a race if and only if the
+     * paused program has one.
      *
      * @param calls how many calls of the program have been made when it pauses; it cannot pause within a race
      */
@@ -119,16 +138,17 @@ public interface Vm extends AutoCloseable {
     Trace execute(int delay);
 
     /**
-     * Lets the user's program run for some million instructions. The trace's text is its output. When the program has
-     * ended, the trace has a completion of call 0, whose result is the program's wait status. The result is negative if
-     * the program has exceeded {@link Protocol#COMMAND_SECONDS}.
+     * Lets the user's program run for a few million more instructions. {@link Trace#text()} is then its output.
+     *
+     * <p>The end of the program is reported as the end of call number 0. The result of that call is the program's wait
+     * status, or negative if the program has run for longer than {@link Protocol#COMMAND_SECONDS}.
      */
     Trace proceed();
 
     /** Lets the kernel finish deferred work and drain its caches. */
     Trace settle();
 
-    /** Reads a file of the guest; its text is empty if there is none. */
+    /** Reads a file of the guest into {@link Trace#text()}. The text is empty if the file does not exist. */
     Trace read(String path);
 
     /** Whether the VM is dead, so that not even a reset helps. That is the case after QEMU was killed. */

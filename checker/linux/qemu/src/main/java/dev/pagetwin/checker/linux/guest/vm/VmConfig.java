@@ -13,19 +13,20 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Everything that determines a guest: the kernel, its memory and CPUs, its boot parameters, and what the QEMU plugin
- * observes. {@link #boot} starts it. A guest has no network, no disk and no access to the host's files.
+ * Describes one QEMU guest: the kernel, its memory and CPUs, its boot parameters, and what pagetwin's QEMU plugin
+ * observes. {@link #boot} starts the guest. A guest has no network, no disk and no access to the host's files.
  *
- * <p>The word "image" has two meanings here. The component {@link #image} is the kernel's file. The interface {@link
- * Vm.Image} stands for anything that can boot a VM, as this record can.
+ * <p>This record implements {@link Vm.Image}, the interface for anything that can boot a VM.
  *
+ * @param host the QEMU, the plugin and the sandbox that run the guest
  * @param image the kernel's file, which QEMU gets with {@code -kernel}
  * @param megabytes the memory of each of the two NUMA nodes
  * @param parameters further words for the kernel's command line. Two words are switches for the plugin instead:
  *     {@link #NO_MONITORS} and {@link #NO_FAST_PATHS}
  * @param changedCode the instructions that the patch under test changes, numbered as by {@link Trace#instruction}
- * @param settings the files that the guest writes at boot, in this order; a kernel that refuses one still boots
- * @param layout where the plugin finds the kernel's data structures
+ * @param settings the values that the guest writes to sysfs, sysctl and similar files at boot, in this order. The boot
+ *     goes on if the kernel refuses a value
+ * @param layout the addresses and field offsets with which the plugin finds the kernel's data structures
  * @param footprints whether the plugin records the kernel memory that each call accesses (see {@link Footprint}); the
  *     kernel boots the same either way
  */
@@ -42,8 +43,9 @@ public record VmConfig(
         boolean footprints)
         implements Vm.Image {
     /**
-     * A word in {@link #parameters} that turns off the plugin's monitoring of page tables, TLBs and state. The kernel
-     * ignores it. It is passed as a kernel parameter so that each replay command includes it.
+     * A word in {@link #parameters} that stops the plugin from watching page tables, TLBs and the kernel's state. The
+     * kernel ignores the word. It is a kernel parameter because the commands that replay a failure repeat the kernel's
+     * parameters.
      */
     public static final String NO_MONITORS = "pagetwin.nomonitors";
 
@@ -53,10 +55,14 @@ public record VmConfig(
      */
     static final String NO_FAST_PATHS = "pagetwin.nofastpaths";
 
+    /** The physical address at which the guest's RAM starts, in megabytes. */
     static final int RAM_BASE_MEGABYTES = Protocol.RAM_BASE / (1024 * 1024);
 
     /**
-     * The memory that is added to each node, and the kernel parameters that put it to use, each followed by a space.
+     * A size of RAM that a test program can ask for.
+     *
+     * @param extraMegabytes the memory that is added to each node
+     * @param parameters the kernel parameters that put this memory to use, each followed by a space
      */
     private record RamSize(int extraMegabytes, String parameters) {}
 
@@ -132,7 +138,11 @@ public record VmConfig(
         return on(listening, image, initramfs).withParameters(parameters + " " + NO_FAST_PATHS);
     }
 
-    /** Returns this guest with the memory, CPUs and kernel parameters that a program's setup call asks for. */
+    /**
+     * Returns this guest with the memory, CPUs and kernel parameters that a test program asks for.
+     *
+     * @param setup the first line of the test program, which holds its settings
+     */
     public VmConfig forSetup(Call setup) {
         RamSize ram = RAM_SIZES.get(setup.get(Arg.RAM));
         String accounting = setup.has(Arg.KMEM) ? BootParameters.forKmemAccounting(megabytes) : "";
@@ -174,8 +184,8 @@ public record VmConfig(
     }
 
     /**
-     * Returns a guest whose plugin can read the kernel's state after each call, for which the plugin needs a layout.
-     * This guest is returned unchanged if it has a layout already, or if monitoring is off.
+     * Returns a guest whose plugin can read the kernel's frames, swap slots and mappings after each call. The plugin
+     * needs a layout for that. If this guest already has a layout, or if monitoring is off, it is returned unchanged.
      *
      * @param fallbackLayout supplies the layout for a kernel that came without one, such as a distribution's kernel
      */
@@ -187,7 +197,7 @@ public record VmConfig(
 
     /**
      * Whether the plugin reads this part of the kernel's state, such as the swap slots. Monitoring must be on, and the
-     * layout must have all that the part needs.
+     * layout must have all addresses and offsets that the part needs.
      */
     @Override
     public boolean reads(Layout.Part part) {
@@ -195,8 +205,8 @@ public record VmConfig(
     }
 
     /**
-     * Returns the reason why tests on two CPUs are unavailable, or null if they are available. Such a test must give
-     * the same run each time ("repeat"), but from QEMU 10.2 on, the host's timing can decide when the CPUs take turns.
+     * Returns the reason why runs on two CPUs are unavailable, or null if they are available. Runs must be
+     * deterministic, but from QEMU 10.2 on, the host's timing can decide when the two CPUs take turns.
      */
     @Override
     public @Nullable String whyOnlyOneCpu() {
@@ -204,11 +214,11 @@ public record VmConfig(
         if (qemu.isDeterministicOnTwoCpus()) {
             return null;
         }
-        // In the report, "they" are the runs on two CPUs.
+        // In this text, "they" are the runs on two CPUs, and "repeat" means that each run is the same.
         return "they may not repeat in QEMU " + qemu + ", only in 10.0 and 10.1";
     }
 
-    /** The settings that a kernel did not take at its boot, each with the name of the error. */
+    /** The settings that the kernel has refused while this VM booted, each with the name of the errno. */
     public Map<Setting, String> refusedSettings(Vm vm) {
         Map<Setting, String> refused = new LinkedHashMap<>();
         vm.bootTrace()
@@ -222,7 +232,7 @@ public record VmConfig(
         return !List.of(parameters.split(" ")).contains(NO_MONITORS);
     }
 
-    /** {@link #command} in the sandbox. */
+    /** Returns QEMU's command line, wrapped in the command that starts the sandbox. */
     public List<String> confinedCommand() {
         return host.sandbox().reading(host.plugin(), image, initramfs).wrap(command());
     }

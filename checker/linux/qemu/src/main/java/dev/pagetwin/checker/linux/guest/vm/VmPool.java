@@ -17,25 +17,34 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Saves boots by reusing the VMs of one kernel. A released VM is reset, which makes it as good as a new one, and is
- * handed to the next caller that asks for the same setup. VMs can also be booted in the background before they are
- * needed.
+ * Avoids boots by reusing the VMs of one kernel. Each VM is booted for a <i>setup</i>, which holds the settings of a
+ * test program, such as the number of CPUs. A released VM is reset to the state right after its boot, and is handed to
+ * the next caller that asks for the same setup. VMs can also be booted in the background before they are needed.
  */
 public final class VmPool implements Vm.Image, AutoCloseable {
     /** The setup with default values, for which VMs are booted in the background. */
     private static final Call DEFAULT_SETUP = Call.of(CallType.SETUP);
 
+    /** The kernel, which does the real boots. */
     private final Vm.Image image;
+
     /** The VMs that nobody uses, by the setup that they were booted for. */
     private final Map<Call, Deque<Vm>> idleVmsBySetup = new HashMap<>();
 
+    /** The boots that {@link #bootAhead} has queued, and whose VMs nobody has taken yet. */
     private final Deque<FutureTask<Vm>> backgroundBoots = new ConcurrentLinkedDeque<>();
+
+    /** The cache of {@link #remembered(Class, Supplier)}: values that depend only on the kernel, one for each type. */
     private final Map<Class<?>, Record> remembered = new ConcurrentHashMap<>();
+
+    /** The text of /proc/kallsyms; null until it is first needed. */
     private @Nullable String symbols;
-    /** The pool for {@link #recordingFootprints()}; null until it is first needed. */
-    private @Nullable VmPool recording;
-    /** The pool for {@link #readingState(Supplier)}; null until it is first needed. */
-    private @Nullable VmPool readingState;
+
+    /** A separate pool for VMs that record each call's accesses to kernel memory; null until it is first needed. */
+    private @Nullable VmPool footprintPool;
+
+    /** A separate pool for VMs that report the kernel's state after each call; null until it is first needed. */
+    private @Nullable VmPool stateReadingPool;
 
     private volatile boolean closed;
 
@@ -56,8 +65,8 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     /**
-     * Lets another thread boot a VM with the default setup. If {@link #boot} needs the VM before that thread has begun,
-     * it does the boot itself.
+     * Lets a helper thread boot a VM with the default setup. If {@link #boot} needs the VM before the helper has begun,
+     * the caller of {@code boot} does the work in its own thread.
      */
     public void bootAhead(Executor helpers) {
         FutureTask<Vm> booting = new FutureTask<>(() -> {
@@ -71,8 +80,8 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     /**
-     * Finishes a boot that was queued ahead, or returns null if it fails. The caller then boots a VM itself, and gets
-     * the exception from that boot.
+     * Finishes one of the {@link #backgroundBoots}, and returns its VM, or null if the boot has failed. The exception
+     * is dropped: after a null, {@link #boot} boots another VM, and any exception from that boot reaches its caller.
      */
     private static @Nullable Vm finishBoot(FutureTask<Vm> booting) {
         try {
@@ -90,7 +99,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     private synchronized @Nullable Vm takeIdle(Call setup) {
         Deque<Vm> vms = idleVmsBySetup.computeIfAbsent(setup, unused -> new ArrayDeque<>());
         Vm vm = vms.poll();
-        // An idle QEMU is a likely victim of the host's OOM killer.
+        // Skip dead VMs. The host's OOM killer may have killed an idle QEMU.
         while (vm != null && vm.hasEnded()) {
             vm.close();
             vm = vms.poll();
@@ -143,23 +152,23 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     @Override
     public synchronized Vm.@Nullable Image recordingFootprints() {
         Vm.Image variant = image.recordingFootprints();
-        if (recording == null && variant != null) {
-            recording = new VmPool(variant);
+        if (footprintPool == null && variant != null) {
+            footprintPool = new VmPool(variant);
         }
-        return recording;
+        return footprintPool;
     }
 
     @Override
     public synchronized Vm.Image readingState(Supplier<Layout> stockLayout) {
-        VmPool pool = readingState;
+        VmPool pool = stateReadingPool;
         if (pool == null) {
             Vm.Image variant = image.readingState(stockLayout);
-            // This pool's own VMs serve the purpose, so no second pool is needed.
+            // If the image needs no change, this pool's own VMs will do.
             if (variant == image) {
                 return this;
             }
             pool = new VmPool(variant);
-            readingState = pool;
+            stateReadingPool = pool;
         }
         return pool;
     }
@@ -182,11 +191,11 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         backgroundBoots.clear();
         idleVmsBySetup.values().forEach(vms -> vms.forEach(Vm::close));
         idleVmsBySetup.clear();
-        if (recording != null) {
-            recording.close();
+        if (footprintPool != null) {
+            footprintPool.close();
         }
-        if (readingState != null) {
-            readingState.close();
+        if (stateReadingPool != null) {
+            stateReadingPool.close();
         }
     }
 }
