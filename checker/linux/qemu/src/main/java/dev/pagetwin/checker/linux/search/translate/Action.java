@@ -20,10 +20,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of the specification that a kernel takes for one system call, page fault or pass of reclaim. A
- * counterexample lists single steps, but user space can only start a whole action, and cannot suspend it. So the
- * {@link Translator} first groups the steps into actions. A counterexample in which two actions interleave cannot be
- * translated.
+ * The steps of the specification that together make up one system call, page fault or pass of reclaim.
+ *
+ * <p>A counterexample lists single steps. On a real kernel, a program can only start a whole action, and cannot suspend
+ * it. So the {@link Translator}, which turns a counterexample into a program, first groups the steps into actions. A
+ * counterexample in which two actions interleave cannot be translated.
  *
  * @param number the number of its first step, from 1
  * @param ops the steps
@@ -32,10 +33,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record Action(int number, List<Op> ops, Machine before, Machine after) {
     /**
-     * Groups steps into actions. A step begins a new action if nothing is in progress before it. A step that only
-     * observes may occur in the middle of an action. It becomes a separate action, which is placed after the action
-     * that it interrupted.
+     * Groups steps into actions. A step begins a new action if nothing is in progress before it. Otherwise it joins the
+     * action in progress. The exception is a read that changes no state: it becomes a separate action, which is placed
+     * after the action that it interrupted.
      *
+     * @param known the operations that pagetwin can translate
      * @throws Untranslatable if user space cannot cause a step, or two actions interleave
      */
     static List<Action> group(Bounds bounds, List<Op> ops, KnownOperations known) throws Untranslatable {
@@ -45,6 +47,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         for (int i = 0; i < ops.size(); i++) {
             Op op = ops.get(i);
             var outcome = op.apply(machine);
+            // Each step starts out as an action of its own.
             Action step = new Action(i + 1, List.of(op), machine, outcome.machine());
             if (known.isMissing(Ops.kindOf(op))) {
                 throw step.impossible(KnownOperations.whySkipped(Ops.kindOf(op)));
@@ -119,8 +122,9 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
     }
 
     /**
-     * Checks that a program in the guest can cause this action's first step, with the result that it has in the
-     * specification.
+     * Checks that a program on a real kernel can cause this action's first step.
+     *
+     * @param result the result that the step has in the specification
      */
     private void requireCausable(Result result) throws Untranslatable {
         OpKind kind = Ops.kindOf(firstStep());
@@ -131,8 +135,8 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         if (firstStep() instanceof Raced) {
             throw impossible("it needs an access of another CPU inside a PTE accessor");
         }
-        // A rejected step cannot be caused. A rejected KSM merge is the exception, since a program can offer KSM pages
-        // that it must not merge.
+        // The specification rejects a step whose precondition is false, and no program can cause such a step. A KSM
+        // merge is the exception: a program can ask KSM to merge pages that KSM must then refuse.
         if (result instanceof Result.Rejected rejected && !(firstStep() instanceof Ksm.Merge)) {
             throw impossible(
                     "the specification rejects it (" + rejected.reason().text() + ")");
@@ -146,15 +150,16 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
     private boolean injectsFailure(OpKind.Arg arg) {
         Object value = arg.of(firstStep());
         if (value == null) {
-            // A missing frame or slot is a failed allocation. A missing address is only an optional argument.
+            // A null page frame or swap slot means that its allocation fails. A null address (Va) is merely omitted.
             return arg.type() != Va.class;
         }
         boolean failsAllocation = value instanceof Op.Alloc alloc && alloc.injects();
+        // "busy" means that another task holds a reference to the page, and "races" that a store races with the step.
         boolean losesRace = value.equals(true) && Set.of("busy", "races").contains(arg.name());
         return failsAllocation || losesRace;
     }
 
-    /** Returns whether no call, swapoff, writeback or folio lock is in progress. */
+    /** Returns whether no system call, swapoff or writeback is in progress, and no action holds a folio lock. */
     private static boolean hasNothingInProgress(Machine machine) {
         if (machine.swapoffRunning() || machine.mms().any(mm -> mm.call() != null)) {
             return false;
@@ -163,6 +168,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
     }
 
     private static boolean isHeldByAction(FolioLock lock) {
+        // A soft-offlined folio has the lock OFFLINE for ever, also after its action has ended.
         return lock != FolioLock.NONE && lock != FolioLock.OFFLINE;
     }
 }

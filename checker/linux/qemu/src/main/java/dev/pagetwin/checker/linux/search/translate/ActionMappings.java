@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.function.BiPredicate;
 
 /**
- * Looks up what the processes of the specification map before and after an {@link Action}. The steps of an action name
- * page frames and swap slots, but a system call needs addresses, so {@link Triggers} asks this class for them.
+ * Looks up the addresses at which processes map a page or a swap slot, in the specification's state before or after an
+ * {@link Action}. An action is the steps of one system call, page fault or pass of reclaim. Its steps name page frames
+ * and swap slots, but {@link Triggers} needs addresses to cause the action with system calls.
  */
 record ActionMappings(Action action) {
     /** Returns the ranges, in all processes, that map a page's folio before the action. */
@@ -32,14 +33,15 @@ record ActionMappings(Action action) {
         if (page == null) {
             return singlePage;
         }
-        // The ranges of a process are in ascending order, so the first that ends after the address contains it.
+        // One of this process's ranges contains the address. They are in ascending order, so that range is the first
+        // to end after the address.
         return rangesMappingFolioOf(page).stream()
-                .filter(range -> range.mm() == singlePage.mm() && range.va() + range.len() > singlePage.va())
+                .filter(range -> range.mm() == mm.index() && range.va() + range.len() > va.index())
                 .findFirst()
                 .orElse(singlePage);
     }
 
-    /** Returns, for all processes of the model, the stretches of addresses that pass a test. */
+    /** Returns, for all processes, the ranges of consecutive addresses that pass a test. */
     List<Range> rangesWhere(BiPredicate<MmId, Va> test) {
         List<Range> ranges = new ArrayList<>();
         for (MmId mm : action.before().mms().keys()) {
@@ -48,7 +50,7 @@ record ActionMappings(Action action) {
         return ranges;
     }
 
-    /** Whether the model maps a page at an address after the action. */
+    /** Whether a page is mapped at an address after the action. */
     boolean staysMapped(MmId mm, Va va) {
         return action.after().mm(mm).page(va) != null;
     }
@@ -58,8 +60,8 @@ record ActionMappings(Action action) {
     }
 
     /**
-     * Whether the page at an address is in a swap slot before the action. The slot of an anonymous page is in its PTE,
-     * and the slot of a file page is in the page cache.
+     * Whether the page at an address is swapped out to this slot before the action. For an anonymous page the PTE
+     * records the slot, and for a file page the page cache does.
      */
     boolean isSwappedTo(SlotId slot, MmId mm, Va va) {
         Machine machine = action.before();

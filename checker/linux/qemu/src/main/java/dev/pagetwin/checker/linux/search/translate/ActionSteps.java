@@ -47,20 +47,22 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Two tables about the operations of the specification, for grouping a counterexample's steps into {@link Action}s. The
- * first says which later steps can continue the action that an operation starts. The second lists the operations that
- * no program in the guest can cause, with the reason. Any other operation is an action of one step.
+ * Two tables for grouping a counterexample's steps into {@link Action}s. An action is the steps of one system call,
+ * page fault or pass of reclaim, which a program on a real kernel can only start as a whole.
  *
- * <p>{@link DirectCalls} and {@link Triggers} have the system calls that start each action.
+ * <p>The first table says which steps can continue an action, given its first step. The second lists the steps that no
+ * program can cause, with the reason. Any other step is a whole action by itself. Both tables name a step by the class
+ * of its operation ({@link Op}).
  */
 final class ActionSteps {
-    /** For each operation that starts an action of several steps, the steps by which the kernel may continue it. */
+    /** Maps the first step of an action to the steps with which the kernel may continue the action. */
     private static final Map<Class<?>, List<Class<?>>> LATER_STEPS = new HashMap<>();
 
-    /** For each operation that a guest cannot cause, the reason. */
+    /** Maps each step that no program can cause to the reason. */
     private static final Map<Class<?>, String> IMPOSSIBLE = new HashMap<>();
 
     static {
+        // In each call, the first class starts the action, and the other classes may follow it.
         continuesWith(Collapse.class, Collapse.Copy.class, Collapse.Install.class);
         continuesWith(Cow.Copy.class, Cow.Map.class);
         continuesWith(Exit.class, Zap.class, Batch.Zap.class);
@@ -161,9 +163,9 @@ final class ActionSteps {
         LATER_STEPS.put(first, List.of(laterSteps));
     }
 
-    private static void impossible(String reason, Class<?>... operations) {
-        for (Class<?> operation : operations) {
-            IMPOSSIBLE.put(operation, reason);
+    private static void impossible(String reason, Class<?>... steps) {
+        for (Class<?> step : steps) {
+            IMPOSSIBLE.put(step, reason);
         }
     }
 
@@ -172,12 +174,12 @@ final class ActionSteps {
         return LATER_STEPS.getOrDefault(first.getClass(), List.of()).contains(step.getClass());
     }
 
-    /** Why a guest cannot cause the operation, or null if it can. */
+    /** Why no program can cause this kind of step, or null if a program can. */
     static @Nullable String whyImpossible(OpKind kind) {
         return IMPOSSIBLE.get(kind.type());
     }
 
-    /** Whether the operation is a later step of an action. */
+    /** Whether this kind of step can be a later step of some action. */
     static boolean continuesAnAction(OpKind kind) {
         return LATER_STEPS.values().stream().anyMatch(steps -> steps.contains(kind.type()));
     }

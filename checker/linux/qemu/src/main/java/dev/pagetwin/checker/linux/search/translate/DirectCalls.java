@@ -30,11 +30,13 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Translates the steps of the specification that correspond directly to a system call or a memory access, and appends
- * those calls to a {@link Script}. {@link Triggers} handles the other steps.
+ * Translates a step of the specification into a call for a real kernel, if the step corresponds directly to one. A call
+ * is a system call or a memory access. It is appended to the {@link Script}, the program that is being built. {@link
+ * Triggers} handles the other steps, such as reclaim.
  *
- * <p>The <em>model</em> is the specification's small machine. Each of its pages stands for {@link Script#scale} real
- * pages. A granule is the unit that has one tag. Each granule of the model stands for an equal share of a real page.
+ * <p>The <em>model</em> is the specification's small machine, so sizes must be scaled. Each page of the model stands
+ * for {@link Script#scale} real pages. A granule is the piece of a page that has one tag. If a page of the model has
+ * two granules, then each stands for half of the granules of a real page.
  *
  * @param bounds the sizes of the model
  */
@@ -45,7 +47,7 @@ record DirectCalls(Script script, Bounds bounds) {
             addMremap(remap);
             return true;
         }
-        Call call = scaledCallFromOpCalls(op);
+        Call call = forStepInOpCalls(op);
         if (call == null) {
             call = forAccess(op);
         }
@@ -62,15 +64,16 @@ record DirectCalls(Script script, Bounds bounds) {
     }
 
     /**
-     * Returns the call that {@link OpCalls} has for a step, with its pages and granules scaled to real ones; or null.
+     * Looks up a step in {@link OpCalls}, which maps simple steps such as munmap to their calls. Scales the call's
+     * pages and granules to real ones. Returns null if the step is not listed there.
      */
-    private @Nullable Call scaledCallFromOpCalls(Op op) {
+    private @Nullable Call forStepInOpCalls(Op op) {
         Call call = OpCalls.of(op);
         if (call == null) {
             return null;
         }
-        for (Arg pages : List.of(Arg.VA, Arg.LEN, Arg.OFF)) {
-            call = call.with(pages, call.get(pages) * script.scale);
+        for (Arg argInPages : List.of(Arg.VA, Arg.LEN, Arg.OFF)) {
+            call = call.with(argInPages, call.get(argInPages) * script.scale);
         }
         // A store of the model writes its whole page. Other accesses use a single granule.
         return op instanceof Store ? onGranules(call, 0, bounds.granules()) : onGranule(call, call.get(Arg.GRANULE));
@@ -117,7 +120,8 @@ record DirectCalls(Script script, Bounds bounds) {
 
     private @Nullable Call forOtherStep(Op op) {
         if (op instanceof Madvise step) {
-            // In the model MADV_PAGEOUT is only a hint; reclaim has its own steps.
+            // This is MADV_PAGEOUT, since OpCalls has handled MADV_DONTNEED. In the model it is only a hint, and
+            // separate steps do the reclaim. So it becomes MADV_COLD, which does not reclaim the pages either.
             return script.callOn(CallType.COLD, step.mm(), step.va(), step.len());
         } else if (op instanceof Willneed step) {
             return onPage(CallType.WILLNEED, step.mm(), step.va());
@@ -137,21 +141,24 @@ record DirectCalls(Script script, Bounds bounds) {
 
     /** Adds the calls for an mremap: an munmap of the tail if it shrinks, and an mremap if it moves or grows. */
     private void addMremap(Mremap step) throws Untranslatable {
-        int keptPages = Math.min(step.len(), step.size());
-        if (keptPages < step.len()) {
-            script.add(script.callOn(
-                    CallType.MUNMAP, step.mm(), Va.of(step.va().index() + keptPages), step.len() - keptPages));
+        int oldPages = step.len();
+        int newPages = step.size();
+        int keptPages = Math.min(oldPages, newPages);
+        if (newPages < oldPages) {
+            Va tail = Va.of(step.va().index() + keptPages);
+            script.add(script.callOn(CallType.MUNMAP, step.mm(), tail, oldPages - keptPages));
         }
+        // Null if the mapping is resized in place.
         Va to = step.to();
-        if (to != null || step.size() > keptPages) {
+        if (to != null || newPages > oldPages) {
             script.add(script.callOn(CallType.MREMAP, step.mm(), step.va(), keptPages)
                     .with(Arg.TO, (to == null ? step.va() : to).index() * script.scale)
-                    .with(Arg.GROW, (step.size() - keptPages) * script.scale));
+                    .with(Arg.GROW, (newPages - keptPages) * script.scale));
         }
     }
 
     private Call onPage(CallType type, MmId mm, Va va) {
-        return script.callOn(type, mm, va, 1);
+        return script.callOn(type, mm, va, /* len= */ 1);
     }
 
     private Call onFilePage(CallType type, Offset offset) {
@@ -164,9 +171,10 @@ record DirectCalls(Script script, Bounds bounds) {
         return onGranules(call, granule, granule + 1);
     }
 
-    /** Restricts a call to some granules of the model, each of which is an equal share of the real page. */
+    /** Restricts a call to the real granules that the model's granules {@code first} to {@code end - 1} stand for. */
     private Call onGranules(Call call, int first, int end) {
-        int from = first * Content.GRANULES / bounds.granules();
-        return call.with(Arg.GRANULE, from).with(Arg.GRANULES, end * Content.GRANULES / bounds.granules() - from);
+        int realFirst = first * Content.GRANULES / bounds.granules();
+        int realEnd = end * Content.GRANULES / bounds.granules();
+        return call.with(Arg.GRANULE, realFirst).with(Arg.GRANULES, realEnd - realFirst);
     }
 }

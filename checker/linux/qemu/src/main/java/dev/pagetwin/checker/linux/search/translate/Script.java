@@ -18,7 +18,9 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * The program of system calls that the {@link Translator} is building, with the effects to look for when it runs.
+ * A program for a real kernel, which the {@link Translator} is building from the steps of a counterexample. The program
+ * is a list of calls: system calls and memory accesses. The script also notes what the page tables must show when the
+ * program runs.
  *
  * <p>The <em>model</em> is the specification's small machine, whose large folios, contpte blocks and PMD mappings may
  * have as few as two pages. So one page of the model stands for {@link #scale} real pages.
@@ -34,8 +36,11 @@ final class Script {
     final Set<String> caveats = new TreeSet<>();
 
     private final List<Call> calls = new ArrayList<>();
+
+    /** The predicted processes and VMAs after the calls so far. Its addresses count real pages. */
     private Memory memory;
 
+    /** Starts an empty program. {@code setup} holds the program's settings, such as its kind of swap device. */
     Script(Call setup, int scale) {
         this.scale = scale;
         this.memory = Memory.initial(setup);
@@ -50,7 +55,7 @@ final class Script {
         return order + Integer.numberOfTrailingZeros(scale);
     }
 
-    /** A call on pages of the model. */
+    /** Returns a call on pages of the model, scaled to real pages. Does not append the call. */
     Call callOn(CallType type, MmId mm, Va va, int len) {
         return callOn(type, new Range(mm.index(), va.index(), len));
     }
@@ -62,7 +67,7 @@ final class Script {
                 .with(Arg.LEN, pages.len() * scale);
     }
 
-    /** A call that any process may make. */
+    /** Returns a call for which the calling process does not matter, such as swapoff. Does not append the call. */
     Call callByAnyProcess(CallType type) {
         return Call.of(type)
                 .with(Arg.MM, liveProcesses().stream().findFirst().orElse(0))
@@ -72,10 +77,9 @@ final class Script {
     /**
      * Appends a call.
      *
-     * @throws Untranslatable if the specification does not define the call at this point
+     * @throws Untranslatable if pagetwin cannot predict what the call does after the calls so far
      */
     void add(Call call) throws Untranslatable {
-        // The specification computes the next state, or null if it does not define the call.
         Memory after = new Step(List.of(call)).predictVmas(memory);
         if (after == null) {
             throw new Untranslatable("it needs a call that the specification does not define: " + call);
@@ -84,19 +88,27 @@ final class Script {
         memory = after;
     }
 
-    /** Records that after the call which was added last, the page tables must show an effect at its first page. */
+    /**
+     * Records that the call which was added last must have an effect, such as reclaim, on the first page of its range.
+     *
+     * @param action the steps of the counterexample that the call is meant to cause
+     */
     void expect(Action action, StepEffect.Kind kind) {
-        expectedEffects.add(new StepEffect(
-                action.text(), kind, calls.size(), calls.get(calls.size() - 1).va()));
+        Call lastCall = calls.get(calls.size() - 1);
+        expectedEffects.add(new StepEffect(action.text(), kind, /* call= */ calls.size(), /* page= */ lastCall.va()));
     }
 
-    /** Whether {@code MADV_PAGEOUT} leaves pages in the swap cache. */
+    /**
+     * Whether swap is on a loop device. Its I/O is asynchronous, so {@code MADV_PAGEOUT} leaves pages in the swap
+     * cache.
+     */
     boolean hasAsynchronousSwap() {
         return memory.setup().is(Arg.SWAP, "loop");
     }
 
     /** Appends a reclaim of the whole cgroup, which unlike {@code MADV_PAGEOUT} reaches shared and unmapped pages. */
     void reclaimAll() throws Untranslatable {
+        // First clear the referenced bits, so that reclaim does not spare recently used pages.
         for (int mm : liveProcesses()) {
             add(Call.of(CallType.INSPECT).with(Arg.MM, mm).with(Arg.WALK, "clear_refs"));
         }
@@ -104,15 +116,17 @@ final class Script {
     }
 
     /**
-     * Appends calls that read all pages, swap them out and read them again. A lost dirty bit or page flag shows only
-     * then.
+     * Appends calls that read all pages, swap them out and read them again. If the kernel has lost a dirty bit or a
+     * page flag, only the second read shows the damage.
      *
      * @param canReclaim whether the kernel has the memory cgroups that {@link #reclaimAll} needs
      */
     void addFinalReads(boolean canReclaim) throws Untranslatable {
+        // Make the unreadable ranges readable.
         addOnMappedRanges(Call.of(CallType.MPROTECT).with(Arg.PROT, "ro"), vma -> !vma.has(Vma.Flag.READ));
         addOnMappedRanges(Call.of(CallType.READ), vma -> true);
         addOnMappedRanges(Call.of(CallType.PAGEOUT), vma -> !vma.has(Vma.Flag.LOCKED));
+        // MADV_PAGEOUT is not enough for shared pages, nor for pages that stay in the swap cache.
         boolean mayShare = liveProcesses().size() > 1;
         boolean staysInSwapCache = hasAsynchronousSwap() && !liveProcesses().isEmpty();
         if (canReclaim && (mayShare || staysInSwapCache)) {
@@ -131,16 +145,17 @@ final class Script {
         }
     }
 
-    /** The longest ranges whose pages all pass a test. */
+    /** Returns the ranges of consecutive pages that pass a test, among the first {@code pages} pages of a process. */
     static List<Range> ranges(int mm, int pages, Predicate<Integer> isIncluded) {
         List<Range> ranges = new ArrayList<>();
-        int first = 0;
-        for (int end = 0; end <= pages; end++) {
-            if (end == pages || !isIncluded.test(end)) {
-                if (end > first) {
-                    ranges.add(new Range(mm, first, end - first));
+        int rangeStart = 0;
+        for (int page = 0; page <= pages; page++) {
+            boolean endsRange = page == pages || !isIncluded.test(page);
+            if (endsRange) {
+                if (page > rangeStart) {
+                    ranges.add(new Range(mm, rangeStart, page - rangeStart));
                 }
-                first = end + 1;
+                rangeStart = page + 1;
             }
         }
         return ranges;

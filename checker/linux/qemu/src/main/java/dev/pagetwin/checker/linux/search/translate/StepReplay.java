@@ -21,29 +21,31 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Replays a counterexample that consists of steps of the specification on a real kernel.
+ * Replays a counterexample on a real kernel. The counterexample consists of steps of the specification.
  *
  * <ol>
  *   <li>The {@link Translator} turns the steps into a program of system calls.
- *   <li>The program runs, and is judged like any other program. Only those checks can make the replay fail.
+ *   <li>The program runs with the usual checks, such as that no data or tag is lost. Only those checks can make the
+ *       replay fail.
  *   <li>If it passes, the page tables must show that the kernel has really taken the steps; see {@link StepEffect}.
- *       Otherwise the result is a SKIP.
+ *       Otherwise the pass proves nothing, and the replay is reported as skipped.
  * </ol>
  */
 public final class StepReplay {
-    /** The pages with which {@link #onCrowdedSwapDevice} fills the swap device. */
+    /** The number of pages that {@link #onCrowdedSwapDevice} swaps out in advance: half of the device. */
     private static final int FILLER_PAGES = 3;
 
+    /** The invariant of the specification that is broken if saved tags are never freed. */
     private static final String TAG_LEAK = "NoLeakedTagStorage";
 
-    /** The leak check is slow, so it runs only for counterexamples that break one of these properties. */
+    /** The leak check is slow, so it runs only for counterexamples that break one of these invariants. */
     public static final Set<String> LEAK_PROPERTIES = Invariants.namesWith(Attribute.SHOWS_AS_LEAK);
 
     /**
      * The result of a replay.
      *
      * @param message one line: what was tested, the failure, or the reason for skipping
-     * @param finding null unless the replay has diverged
+     * @param finding the failing program and its failure; null if the replay has not failed
      */
     public record Result(
             ReplayEnd end, String message, @Nullable Finding finding) {}
@@ -62,32 +64,40 @@ public final class StepReplay {
         } catch (Untranslatable e) {
             return skip(e.getMessage());
         }
-        List<String> brokenProperties = cex.divergence().broken();
-        boolean checksLeaks = brokenProperties.stream().anyMatch(LEAK_PROPERTIES::contains);
+        List<String> brokenInvariants = cex.divergence().broken();
+        boolean checksLeaks = brokenInvariants.stream().anyMatch(LEAK_PROPERTIES::contains);
         Outcome outcome = run(runner, kernel, script.program(), checksLeaks);
         Failure failure = outcome.failure();
         if (failure != null) {
             return new Result(ReplayEnd.DIVERGED, failure.text(), new Finding(outcome.program(), failure));
         }
-        String abandoned = outcome.whyAbandoned();
-        if (abandoned != null) {
-            return skip(abandoned);
+        // A run may end early for a reason that is no bug, such as a lack of memory.
+        String whyAbandoned = outcome.whyAbandoned();
+        if (whyAbandoned != null) {
+            return skip(whyAbandoned);
         }
         Trace trace = outcome.trace();
         for (StepEffect effect : script.expectedEffects) {
-            if (!effect.isShownBy(trace.pageTables(effect.call() - 1), trace.pageTables(effect.call()))) {
+            var tablesBeforeCall = trace.pageTables(effect.call() - 1);
+            var tablesAfterCall = trace.pageTables(effect.call());
+            if (!effect.isShownBy(tablesBeforeCall, tablesAfterCall)) {
                 return skip(effect.describeAbsence());
             }
         }
-        if (brokenProperties.contains(TAG_LEAK) && !kernel.countsSlabs()) {
+        if (brokenInvariants.contains(TAG_LEAK) && !kernel.countsSlabs()) {
             return skip("it needs CONFIG_SLUB_DEBUG to count saved tags");
         }
-        List<String> tested = new ArrayList<>(script.caveats);
-        tested.add(0, outcome.judgedCalls() + " calls as specified" + (checksLeaks ? ", no leak" : ""));
-        return new Result(ReplayEnd.COMPLETED, String.join("; ", tested), /* finding= */ null);
+        List<String> messageParts = new ArrayList<>();
+        messageParts.add(outcome.judgedCalls() + " calls as specified" + (checksLeaks ? ", no leak" : ""));
+        // The caveats say how the program differs from the counterexample.
+        messageParts.addAll(script.caveats);
+        return new Result(ReplayEnd.COMPLETED, String.join("; ", messageParts), /* finding= */ null);
     }
 
-    /** Runs a program and, if it passes and has only small pages, runs it again on a nearly full swap device. */
+    /**
+     * Runs a program. If it passes and has only small pages, runs it again on a crowded swap device. That is a loop
+     * device, so the kernel must support those. Returns the second outcome only if it is a failure.
+     */
     private static Outcome run(Runner runner, Capabilities kernel, Program program, boolean checksLeaks) {
         Outcome outcome = checksLeaks ? runner.runWithLeakCheck(program) : runner.run(program);
         Call setup = program.setup();
@@ -104,6 +114,9 @@ public final class StepReplay {
     /**
      * Returns the given program, preceded by calls that fill half of a tiny swap device. The kernel frees swap slots
      * promptly only when the device is that full. Otherwise the swap cache and the slot cache hold on to them.
+     *
+     * <p>The filler pages lie just after the program's own pages. A call is dropped if pagetwin cannot predict what it
+     * does in the new program.
      */
     private static Program onCrowdedSwapDevice(Program program) {
         int pages = program.setup().get(Arg.PAGES);

@@ -23,20 +23,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * steps on a real kernel.
  *
  * <ol>
- *   <li>The steps are grouped into {@link Action}s, each of which user space can start.
+ *   <li>The steps are grouped into {@link Action}s. An action is one system call, page fault or pass of reclaim.
  *   <li>A scale is chosen: how many real pages stand for one page of the <em>model</em>, the specification's small
- *       machine.
- *   <li>{@link DirectCalls} or {@link Triggers} append the calls of each action to a {@link Script}.
+ *       machine. If a PMD has 2 pages in the model and 512 on the real kernel, the scale may be 256.
+ *   <li>The calls of each action are appended to a {@link Script}, the program that is being built. {@link DirectCalls}
+ *       does that if a call requests the action directly. Otherwise {@link Triggers} provokes the action.
  *   <li>The script ends with calls that read all data and tags.
  * </ol>
  */
 public final class Translator {
-    /** The smallest large folio of anonymous memory. */
+    /** The order of the smallest large folio that Linux has for anonymous memory. */
     private static final int MIN_ORDER = 2;
 
     /**
-     * The least size of the program's address range. A reclaim call asks for as many pages as the range has. It may
-     * take pages of the executor (the program that makes the calls) first, so the request must be larger than that.
+     * The minimum size of the program's address range, in pages. A reclaim call asks the kernel for as many pages as
+     * this range has. The kernel may first take the code and stack of the process that makes the calls. So a small
+     * request might never reach the pages under test.
      */
     private static final int MIN_PAGES = 64;
 
@@ -66,7 +68,7 @@ public final class Translator {
 
     static Script script(Bounds bounds, List<Op> ops, Capabilities kernel) throws Untranslatable {
         List<Action> actions = Action.group(bounds, ops, KnownOperations.LISTED);
-        int scale = 1 << Math.max(0, scaleOrder(bounds, ops, kernel));
+        int scale = 1 << Math.max(0, log2OfScale(bounds, ops, kernel));
         Script script = new Script(setup(bounds, scale, kernel), scale);
         for (Action action : actions) {
             addCalls(script, action, kernel);
@@ -83,12 +85,15 @@ public final class Translator {
     }
 
     static void addCalls(Script script, Action action, Capabilities kernel) throws Untranslatable {
-        if (!new DirectCalls(script, action.before().bounds()).add(action.firstStep())) {
+        boolean addedDirectCall = new DirectCalls(script, action.before().bounds()).add(action.firstStep());
+        if (!addedDirectCall) {
             new Triggers(script, kernel, action).add();
         }
     }
 
+    /** Returns the program's settings: the size of its address range, its readahead and its swap device. */
     private static Call setup(Bounds bounds, int scale, Capabilities kernel) throws Untranslatable {
+        // The range must be large enough for the model's address space (vas) and for its file (offsets).
         int pages = Math.max(bounds.vas(), bounds.offsets()) * scale;
         if (pages > Arg.PAGES.max()) {
             throw new Untranslatable("it needs " + pages + " pages; pagetwin's limit is " + Arg.PAGES.max());
@@ -108,10 +113,10 @@ public final class Translator {
      *   <li>If they use a PMD mapping, a PMD of the model becomes a real PMD.
      *   <li>If the model has contpte blocks, a block of the model becomes a real block.
      *   <li>If the kernel has mTHP, the smallest large folio of the steps becomes the smallest real large folio.
-     *   <li>Otherwise large folios need PMD size, so the scale is as for PMD mappings.
+     *   <li>Without mTHP, every real large folio has PMD size, so the scale is as in rule 2.
      * </ol>
      */
-    private static int scaleOrder(Bounds bounds, List<Op> ops, Capabilities kernel) throws Untranslatable {
+    private static int log2OfScale(Bounds bounds, List<Op> ops, Capabilities kernel) throws Untranslatable {
         int smallestOrder = ops.stream()
                 .mapToInt(Translator::createdOrder)
                 .filter(order -> order > 0)
@@ -121,14 +126,16 @@ public final class Translator {
         if (!usesPmd && smallestOrder == 0) {
             return 0;
         }
-        if (!usesPmd && bounds.cont() > 1) {
-            return kernel.contOrder() - Integer.numberOfTrailingZeros(bounds.cont());
+        int pagesPerContpteBlock = bounds.cont();
+        if (!usesPmd && pagesPerContpteBlock > 1) {
+            return kernel.contOrder() - Integer.numberOfTrailingZeros(pagesPerContpteBlock);
         }
         if (!usesPmd && kernel.has(Feature.MTHP)) {
             return MIN_ORDER - smallestOrder;
         }
         require(Feature.THP, kernel);
-        return kernel.pmdOrder() - bounds.order();
+        int modelPmdOrder = bounds.order();
+        return kernel.pmdOrder() - modelPmdOrder;
     }
 
     /** Returns the order of the folios that a large fault or a split creates; 0 for any other step. */

@@ -27,12 +27,12 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * Appends to a {@link Script} the system calls that provoke an {@link Action} which no call requests directly, such as
- * reclaim or the allocation of a large folio. The {@link Translator} uses this class for the actions that
- * {@link DirectCalls} does not handle.
+ * Makes a real kernel do something that no system call requests directly, such as reclaim or the allocation of a large
+ * folio. The {@link Action} to provoke is a group of steps from a counterexample. The calls that provoke it are
+ * appended to the {@link Script}, the program that is being built.
  *
- * <p>The kernel is free not to react to these calls. So {@link Script#expect} often records which effect must be seen
- * after them. For example, a collapse becomes {@code MADV_COLLAPSE}, and a PMD mapping is expected afterwards.
+ * <p>The kernel is free not to react to these calls. So {@link Script#expect} often records what the page tables must
+ * show after them. For example, a collapse becomes {@code MADV_COLLAPSE}, and a PMD mapping is expected afterwards.
  *
  * <p>Pages and orders here are those of the <em>model</em>, the specification's small machine. The script scales them
  * to real ones.
@@ -52,9 +52,15 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             // No call forces these steps. The kernel may take them by itself, and the report says that they are not
             // guaranteed.
             script.caveats.add(Ops.kindOf(op).name() + " left to the kernel");
-        } else if (!addFolioTrigger(op) && !addSwapTrigger(op)) {
-            throw action.impossible(NO_CALL);
+            return;
         }
+        if (addFolioTrigger(op)) {
+            return;
+        }
+        if (addSwapTrigger(op)) {
+            return;
+        }
+        throw action.impossible(NO_CALL);
     }
 
     /** Provokes a fault, split, collapse, migration or merge. Returns false for any other step. */
@@ -107,13 +113,14 @@ record Triggers(Script script, Capabilities kernel, Action action) {
                     mappings().rangesWhere((mm, va) -> mappings().isSwappedTo(step.slot(), mm, va));
             script.add(script.callOn(CallType.WILLNEED, firstOf(usersOfSlot)));
         } else {
-            // A swapon is handled, but needs no call: the guest's swapoff call switches the device on again.
+            // Swapon counts as handled, but needs no call. A program's SWAPOFF call switches the device on again
+            // itself.
             return op instanceof Swapon;
         }
         return true;
     }
 
-    /** Enables one folio order, stores to an aligned range of that size, and resets the enabled order. */
+    /** Provokes a large fault: enables THP of this order, stores to the whole folio, and disables THP again. */
     private void addLargeFault(MmId mm, Va va, int order) throws Untranslatable {
         if (!mappings().isWritable(mm, va)) {
             throw action.impossible("only a write allocates a large folio");
@@ -122,7 +129,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         script.add(script.callByAnyProcess(CallType.THP).with(Arg.ORDER, realOrder));
         int folioPages = 1 << order;
         Va alignedStart = Va.of(va.index() - va.index() % folioPages);
-        // The data is not zero, since a split would replace pages of zeros with the zero page.
+        // Store data other than zero, since a later split would replace pages of zeros with the zero page.
         script.add(script.callOn(CallType.STORE, mm, alignedStart, folioPages).with(Arg.DATA, Arg.DATA.max()));
         if (realOrder == kernel.pmdOrder()) {
             script.expect(action, StepEffect.Kind.PMD);
@@ -139,23 +146,28 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     private void addMigrationOrSplit(Range folio) throws Untranslatable {
         Split split = action.findStep(Split.class);
         if (split == null) {
-            boolean offline = action.findStep(SoftOffline.class) != null;
-            // The first call shows the page frames before the move. For a migration, it also brings the folio to node
-            // 0, since an earlier step may have left it on node 1.
-            script.add(script.callOn(offline ? CallType.INSPECT : CallType.MIGRATE, folio));
-            // The second call moves the folio, so the page frames must change.
-            script.add(script.callOn(offline ? CallType.SOFT_OFFLINE : CallType.MIGRATE, folio)
-                    .with(Arg.NODE, 1));
-            script.expect(action, StepEffect.Kind.MIGRATED);
-            if (action.findStep(Pmd.Split.class) != null) {
-                script.caveats.add("pmd.split left to the kernel");
-            }
+            addMigration(folio);
         } else if (split.uneven()) {
             throw action.impossible("the executor has no non-uniform split");
         } else {
             // into() is the order of the pieces. Order 0 means small pages on the real kernel too, so it is not scaled.
             int realOrder = split.into() == 0 ? 0 : script.realOrder(split.into());
             script.add(script.callOn(CallType.SPLIT, folio).with(Arg.ORDER, realOrder));
+        }
+    }
+
+    /** Provokes a migration to NUMA node 1, or a soft offline. Either must move the folio to other page frames. */
+    private void addMigration(Range folio) throws Untranslatable {
+        boolean offline = action.findStep(SoftOffline.class) != null;
+        // The page tables are recorded after each call, so the first call shows the page frames before the move. For a
+        // migration, it also brings the folio to node 0, since an earlier step may have left it on node 1.
+        script.add(script.callOn(offline ? CallType.INSPECT : CallType.MIGRATE, folio));
+        // The second call moves the folio.
+        script.add(script.callOn(offline ? CallType.SOFT_OFFLINE : CallType.MIGRATE, folio)
+                .with(Arg.NODE, 1));
+        script.expect(action, StepEffect.Kind.MIGRATED);
+        if (action.findStep(Pmd.Split.class) != null) {
+            script.caveats.add("pmd.split left to the kernel");
         }
     }
 
@@ -169,13 +181,17 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             script.add(script.callOn(CallType.PAGEOUT, range));
         }
         boolean mustLeaveSwapCache = script.hasAsynchronousSwap() && action.findStep(Reclaim.Drop.class) != null;
-        if (ranges.size() != 1 || mustLeaveSwapCache) {
+        boolean isSharedOrUnmapped = ranges.size() != 1;
+        if (isSharedOrUnmapped || mustLeaveSwapCache) {
             script.reclaimAll();
         }
         for (Range range : ranges) {
+            // INSPECT only looks at the range. It is the call after which the page tables are checked.
             script.add(script.callOn(CallType.INSPECT, range));
-            // Expect the pages to be gone, unless the model has finished the reclaim and still maps them.
-            if (!action.isFinished() || !mappings().staysMapped(MmId.of(range.mm()), Va.of(range.va()))) {
+            // An action is unfinished if the counterexample ends in the middle of it. The real kernel goes on.
+            boolean modelKeepsPages =
+                    action.isFinished() && mappings().staysMapped(MmId.of(range.mm()), Va.of(range.va()));
+            if (!modelKeepsPages) {
                 script.expect(action, StepEffect.Kind.RECLAIMED);
             }
         }

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Decides which lines count for coverage in a changed file that is neither C nor assembly, and finds a {@link Probe}
- * for each such line. A probe is a set of instructions: the line has run if one of them has.
+ * Decides which changed lines count for the coverage of a patch series, in a file that is neither C nor assembly. Each
+ * line that counts gets a {@link Probe}, which is a set of instructions. The line has run if one of them has.
  *
  * <ul>
  *   <li>A Makefile's line counts as run if any code ran in the objects that it concerns.
@@ -20,11 +20,11 @@ final class BuildFileHunks {
     private static final Pattern MAKEFILE = Pattern.compile("(.*/)?(Makefile|Kbuild)");
     private static final Pattern HAS_HASH_COMMENTS = Pattern.compile("(.*/)?(Makefile|Kbuild|Kconfig)[^/]*");
     private static final Pattern RUST_OR_DEVICE_TREE = Pattern.compile(".*\\.(rs|dts[io]?)");
-    /** A word of a Makefile such as {@code rmap.o} or {@code damon/}. */
+    /** Matches a word of a Makefile that ends in ".o" or "/", such as {@code rmap.o} or {@code damon/}. */
     private static final Pattern OBJECT_OR_DIRECTORY = Pattern.compile("[\\w/-]+(\\.o\\b|/(?=\\s|$))");
 
     private static final String TAB = " ".repeat(8);
-    /** An indentation that no line has, used while no help text is being read. */
+    /** Stands for the indentation of the keyword "help" outside a help text. No line is indented this far. */
     private static final int NOT_IN_HELP = Integer.MAX_VALUE;
 
     private final Series.FileChange change;
@@ -55,31 +55,31 @@ final class BuildFileHunks {
         if (!changesWords(hunk)) {
             return HunkProbes.withoutCode(change, hunk);
         }
-        if (RUST_OR_DEVICE_TREE.matcher(change.path()).matches()
-                && !change.after().isEmpty()) {
-            // These languages are not built. The whole hunk gets a single line, as a deletion does.
-            return HunkProbes.ofDeletion(
-                    change,
-                    hunk,
-                    new ProbedLine(Math.max(1, hunk.newStart()), Probe.FILE_NOT_BUILT, /* folded= */ false));
+        boolean fileIsDeleted = change.after().isEmpty();
+        if (RUST_OR_DEVICE_TREE.matcher(change.path()).matches() && !fileIsDeleted) {
+            // pagetwin does not build these languages, so the whole hunk counts as one line that is not built. A hunk
+            // that only deletes has a single line too, which is why ofDeletion() fits here.
+            ProbedLine notBuilt =
+                    new ProbedLine(Math.max(1, hunk.newStart()), Probe.FILE_NOT_BUILT, /* folded= */ false);
+            return HunkProbes.ofDeletion(change, hunk, notBuilt);
         }
         if (!MAKEFILE.matcher(change.path()).matches()) {
             return HunkProbes.withoutCode(change, hunk);
         }
-        List<ProbedLine> sites = new ArrayList<>();
+        List<ProbedLine> probedLines = new ArrayList<>();
         for (int line = hunk.newFirst(); line <= hunk.newLast(); line++) {
             Probe probe = probeOfMakefileLine(after.get(line - 1), oldWords(hunk));
             if (!probe.equals(Probe.NOTHING_TO_RUN)) {
-                sites.add(new ProbedLine(line, probe, /* folded= */ false));
+                probedLines.add(new ProbedLine(line, probe, /* folded= */ false));
             }
         }
-        return new HunkProbes(change, hunk, sites, /* onlyDeletes= */ false);
+        return new HunkProbes(change, hunk, probedLines, /* onlyDeletes= */ false);
     }
 
     /**
-     * Returns the probe for an added line of a Makefile. The probe is the code of the object files that the line adds.
-     * If the line adds no object file, it is the code of all object files that the line names. A line that sets flags
-     * and names no object concerns its whole directory.
+     * Returns the probe for an added line of a Makefile. If {@code obj-y += a.o} becomes {@code obj-y += a.o b.o}, the
+     * probe is the code of {@code b.o}. If none of the line's object files is new, the probe is the code of all of
+     * them. For a line that sets flags and names no object file, it is the code of the whole directory.
      *
      * @param oldWords the words that the hunk deletes
      */
@@ -122,14 +122,16 @@ final class BuildFileHunks {
     private static List<String> withoutCommentsAndHelp(String path, String text) {
         boolean hasComments = HAS_HASH_COMMENTS.matcher(path).matches();
         List<String> lines = new ArrayList<>();
-        // The indentation of the keyword "help". The help text is the following lines that are indented further.
+        // The indentation of the keyword "help". Its text is the following lines that are indented further.
         int helpIndent = NOT_IN_HELP;
         for (String line : text.replace("\t", TAB).split("\n", -1)) {
             int indent = line.length() - line.stripLeading().length();
-            if (!line.isBlank() && indent <= helpIndent) {
+            boolean continuesHelp = line.isBlank() || indent > helpIndent;
+            if (!continuesHelp) {
                 boolean startsHelp = path.contains("Kconfig") && line.strip().equals("help");
                 helpIndent = startsHelp ? indent : NOT_IN_HELP;
             }
+            // This blanks the keyword as well as its text.
             if (indent >= helpIndent) {
                 lines.add("");
             } else {

@@ -17,12 +17,16 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * One search of {@link Reachability} for a way in which the guest can run some kernel code. The search goes from the
- * code to its callers, then to the callers of those, and so on. Direct calls are read from the binary. Where a
- * function's address is taken, or it has no instructions, the search follows its name through the source.
+ * Searches for a way in which the guest, the virtual machine of the tests, can run some kernel code. {@link
+ * Reachability} makes a new instance for each search.
  *
- * <p>Each method returns true as soon as it finds a way in. Otherwise it notes the dead end, from which {@link
- * #reasonFromDeadEnds} makes the reason for the report.
+ * <p>The search goes from the code to its callers, then to their callers, and so on. Direct calls are read from the
+ * binary. The binary does not show the callers of a function whose address is taken, or of a function without
+ * instructions. In those cases the search looks for the function's name in the source. It reads the source as {@link
+ * Unit}s: statements, declarations and definitions.
+ *
+ * <p>The {@code can...} methods return true as soon as they find a way to the code, and also when in doubt. Otherwise
+ * they note the dead end, from which {@link #reasonFromDeadEnds} makes the reason for the report.
  */
 final class CallerSearch {
     /** A name that occurs in this many files is assumed to be in use, without further search. */
@@ -37,7 +41,7 @@ final class CallerSearch {
     /** The instructions that have run, numbered as in the {@link LineTable}. */
     private final BitSet executed;
 
-    /** Tells whether the settings of the test run use a file or a kernel parameter. */
+    /** Tells whether the test run sets a sysfs file, a sysctl, a kernel parameter or the like. */
     private final Predicate<KnobDeclaration> isUsedByRun;
 
     /** The functions of the binary that the search has visited. */
@@ -46,7 +50,7 @@ final class CallerSearch {
     private final Set<String> seenNames = new HashSet<>();
     /** The dead ends at functions that nothing refers to. */
     private final List<String> uncalledFunctions = new ArrayList<>();
-    /** The dead ends at system calls and files. The list is used only if the guest uses none of them. */
+    /** The system calls and the files (in sysfs or the like) that the search has met. If it fails, all are unused. */
     private final List<String> unusedInterfaces = new ArrayList<>();
 
     CallerSearch(
@@ -68,15 +72,16 @@ final class CallerSearch {
      */
     boolean canRunFunction(SourceFunction function) {
         Set<Integer> code = table.instructions(function);
-        return code.isEmpty()
-                ? canReachUseOf(
-                        function.name(), tree.patchedFile(function.path()), function.local(), /* expectsUse= */ false)
-                : canRunInstructions(code);
+        if (!code.isEmpty()) {
+            return canRunInstructions(code);
+        }
+        SourceFile definingFile = tree.patchedFile(function.path());
+        return canReachUseOf(function.name(), definingFile, /* isStatic= */ function.local(), /* expectsUse= */ false);
     }
 
     /**
-     * Whether the guest may run one of these instructions. Collects their functions and all direct and indirect
-     * callers, and checks whether any of these functions ran or is an entry point.
+     * Whether the guest may run one of these instructions. Collects their functions, the callers of those functions,
+     * and so on. Then checks whether any of them ran, or is an entry point that the guest can use.
      */
     boolean canRunInstructions(Set<Integer> instructions) {
         if (instructions.stream().anyMatch(executed::get)) {
@@ -116,16 +121,17 @@ final class CallerSearch {
         if (!node.systemCalls.isEmpty()) {
             // The function of a system call has a name such as __arm64_sys_madvise.
             unusedInterfaces.add("the system call " + node.name.replaceFirst(".*?sys_", ""));
+            // The executor is the program in the guest that makes the system calls of the tests.
             return node.systemCalls.stream().anyMatch(ExecutorSource::makesSystemCall);
         }
         // The source files from which the function's instructions come.
         Set<String> paths = table.paths(node.first, node.end);
-        // Code without line information counts as reachable, and so does assembly code: an exception may enter it,
-        // or the code above may fall through into it.
+        // Code without line information counts as reachable. So does assembly code, because an exception may enter it,
+        // or the preceding assembly code may fall through into it.
         if (paths.isEmpty() || paths.stream().anyMatch(path -> path.endsWith(".S"))) {
             return true;
         }
-        // The function can only be called directly, and its callers are in the queue already.
+        // If its address is not taken, the function can only be called directly. Its callers are checked separately.
         if (!node.addressTaken) {
             if (node.callers.isEmpty()) {
                 uncalledFunctions.add(node.name + "()");
@@ -136,8 +142,8 @@ final class CallerSearch {
     }
 
     /**
-     * Whether the guest may call a function whose address is taken. The source must show who gets the pointer. If
-     * the function's definition is not found in {@code paths}, the function counts as reachable.
+     * Whether the guest may call a function whose address is taken. It may if it can reach a place that names the
+     * function. If the function's definition is not found in {@code paths}, the function counts as reachable.
      */
     private boolean canBeCalledThroughPointer(KernelCallGraph.Node node, Set<String> paths) {
         SourceFunction definition = paths.stream()
@@ -158,17 +164,19 @@ final class CallerSearch {
      *
      * @param definingFile the file that defines the name
      * @param isStatic whether the name is static, so that only {@code definingFile} can use it
-     * @param expectsUse whether the name should have a use, for example because the binary takes its address. If
-     *     the source shows no use, a macro may have built the name with {@code ##}. The result is then true.
+     * @param expectsUse whether the name should have a use, for example because the binary takes its address. If the
+     *     source shows no such use, a macro may have built the name with {@code ##}, so the name counts as reachable.
      */
     private boolean canReachUseOf(String name, SourceFile definingFile, boolean isStatic, boolean expectsUse) {
         // A name that the search has followed already can lead to nothing new.
-        if (!seenNames.add(definingFile.path() + ":" + name)) {
+        boolean isNewName = seenNames.add(definingFile.path() + ":" + name);
+        if (!isNewName) {
             return false;
         }
         List<SourceFile> files = isStatic ? List.of(definingFile) : tree.filesMentioning(name, MAX_FILES);
         boolean foundUse = false;
         for (SourceFile file : files) {
+            // The name may be the handler of files in sysfs or the like, and it may have other uses.
             List<KnobDeclaration> handledFiles = virtualFilesHandledBy(name, file);
             List<Unit> users = otherUses(file, name, handledFiles);
             for (KnobDeclaration declaration : handledFiles) {
@@ -197,14 +205,14 @@ final class CallerSearch {
     }
 
     /**
-     * Returns the units of a file that use a name. Units that an {@code #if} leaves out are skipped, and so are the
-     * units on the lines of the given declarations.
+     * Returns the units of a file that use a name. Skips the units that an {@code #if} leaves out, and the units that
+     * declare one of the {@code handledFiles}.
      */
-    private List<Unit> otherUses(SourceFile file, String name, List<KnobDeclaration> declarations) {
+    private List<Unit> otherUses(SourceFile file, String name, List<KnobDeclaration> handledFiles) {
         return file.units().stream()
                 .filter(unit -> Reachability.usesName(unit, name))
                 .filter(unit -> !compiledCode.isLeftOut(file, unit.first()))
-                .filter(unit -> !overlapsAny(unit, declarations))
+                .filter(unit -> !overlapsAny(unit, handledFiles))
                 .toList();
     }
 
@@ -217,8 +225,8 @@ final class CallerSearch {
     }
 
     /**
-     * Whether the guest may reach a unit (a statement or definition) that uses a name. For a unit in a function,
-     * the function decides. Otherwise the search goes on with the name that the unit defines, such as a table.
+     * Whether the guest may reach a unit. A unit in a function is reachable if the function is. A unit outside
+     * functions, such as a table, is reachable if a use of the name that it defines is.
      */
     private boolean canRunUnit(SourceFile file, Unit user) {
         Optional<SourceFunction> function = file.functionAt(user.first());
@@ -226,11 +234,11 @@ final class CallerSearch {
             return canRunFunction(function.get());
         }
         boolean isStatic = file.path().endsWith(".c") && user.words().contains("static");
-        // A unit that defines no name, such as an initcall, cannot be followed.
+        // A unit that defines no name, such as an initcall, cannot be followed, and so counts as reachable.
         return user.name().isEmpty() || canReachUseOf(user.name(), file, isStatic, /* expectsUse= */ true);
     }
 
-    /** Returns the reason to report after a search that found no way in. */
+    /** Returns the reason to report after a search that found no way to the code. Empty if it noted no dead end. */
     Optional<Reason> reasonFromDeadEnds() {
         if (!unusedInterfaces.isEmpty()) {
             return Optional.of(Reason.of(Reason.Kind.UNUSED_INTERFACE, unusedInterfaces));

@@ -12,9 +12,11 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Finds the branch instructions of the conditions that a series has changed. The caller passes each changed line to
- * {@link #add}, and then asks for the {@link #branches}. A condition is the head of a branch or loop, or a statement
- * with {@code ?}, {@code &&} or {@code ||}.
+ * Finds the branch instructions of the conditions that a patch series has changed. The caller passes each changed line
+ * to {@link #add}, and then asks for the {@link #branches}.
+ *
+ * <p>The source is read as {@link Unit}s, such as statements. A unit is a condition if it is the head of a branch or
+ * loop ({@code CONTROL}), or if it contains {@code ?}, {@code &&} or {@code ||}.
  */
 final class ChangedConditions {
     private static final Set<String> OPERATORS = Set.of("?", "&&", "||");
@@ -22,16 +24,17 @@ final class ChangedConditions {
 
     private final PatchedTree tree;
     private final LineTable table;
+    /** All source lines of the changed conditions. */
     private final Set<SourceLine> conditionLines = new HashSet<>();
-    /** The instructions at which those conditions start. */
-    private final BitSet starts = new BitSet();
+    /** The instructions that the line table lists for those lines. They tell which functions to look in. */
+    private final BitSet conditionInstructions = new BitSet();
 
     ChangedConditions(PatchedTree tree, LineTable table) {
         this.tree = tree;
         this.table = table;
     }
 
-    /** Adds a changed line, if it belongs to a condition. */
+    /** Records the conditions on a changed line, if it has any. */
     void add(String path, int line) {
         SourceFile file = tree.patchedFile(path);
         for (int index : file.unitIndexesOnLines(line, line).toArray()) {
@@ -40,24 +43,30 @@ final class ChangedConditions {
                 for (int number = unit.first(); number <= unit.last(); number++) {
                     conditionLines.add(new SourceLine(path, number));
                 }
-                table.instructions(path, unit.first(), unit.last()).forEach(starts::set);
+                table.instructions(path, unit.first(), unit.last()).forEach(conditionInstructions::set);
             }
         }
     }
 
     /**
-     * The branches of the conditions and of the functions inlined there. Assertions are left out, since they go one way
-     * only.
+     * Returns the branch instructions of the changed conditions, including those of functions that are inlined into a
+     * condition. The branch of an assertion is left out, since a correct kernel always takes it the same way.
+     *
+     * @param stacks looks up the source lines of instructions
      */
     BitSet branches(Stacks stacks) {
         BitSet branches = new BitSet();
-        if (!starts.isEmpty()) {
-            stacks.conditionalBranches().inFunctionsContaining(starts).forEach((branch, inlineChain) -> {
-                if (!Collections.disjoint(inlineChain, conditionLines) && !hasAssertion(inlineChain.get(0))) {
-                    branches.set(branch);
-                }
-            });
+        if (conditionInstructions.isEmpty()) {
+            return branches;
         }
+        // A branch's inline chain is its own source line, followed by the line of each inlined call around it.
+        var inlineChainByBranch = stacks.conditionalBranches().inFunctionsContaining(conditionInstructions);
+        inlineChainByBranch.forEach((branch, inlineChain) -> {
+            boolean isInChangedCondition = !Collections.disjoint(inlineChain, conditionLines);
+            if (isInChangedCondition && !hasAssertion(inlineChain.get(0))) {
+                branches.set(branch);
+            }
+        });
         return branches;
     }
 

@@ -7,22 +7,24 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A line of code that a series changes, and whether it ran. A deletion is represented by a line next to it, until
- * {@link DeletedLines} has measured the deleted lines on the base, the kernel without the series.
+ * A line of kernel code that a patch series changes, and whether it ran in the tests.
  *
- * @param function empty outside functions
- * @param reason why it is not built or not counted; otherwise {@link Reason#NONE}
- * @param deleted whether it is a line of the base, and numbered as there
+ * <p>The patched kernel cannot run a line that the series deletes. So at first a remaining line next to the deletion
+ * is recorded instead. Later, {@link DeletedLines} measures the deleted lines themselves on the unpatched kernel.
+ *
+ * @param function the name of the function that contains the line; empty outside functions
+ * @param reason why the line is not built or is exempt; otherwise {@link Reason#NONE}
+ * @param deleted whether the series deletes the line. Its number is then the one in the unpatched file.
  */
 public record ChangedLine(String path, int number, String function, Status status, Reason reason, boolean deleted) {
-    /** Whether a line ran, the worst status first. */
+    /** Whether a line ran. The constants are ordered from worst to best. */
     public enum Status {
         NEVER_RAN,
         /** Left out by the config or the compiler. It counts as a line that did not run. */
         NOT_BUILT,
-        /** The line's condition ran, but the line has no instruction of its own. Not counted. */
+        /** The compiler has merged the line into nearby code, which ran. The line may have run, and is not counted. */
         FOLDED,
-        /** This guest cannot run the line, whatever the program. Not counted. */
+        /** No test can run the line in this virtual machine, so it is not counted. */
         EXEMPT,
         RAN;
 
@@ -39,12 +41,12 @@ public record ChangedLine(String path, int number, String function, Status statu
         return status == Status.RAN;
     }
 
-    /** Returns a copy that is marked as not run, with the status that belongs to the reason. */
+    /** Returns a copy that did not run for a reason. The reason gives the status, such as {@code NOT_BUILT}. */
     ChangedLine notRun(Reason why) {
         return new ChangedLine(path, number, function, why.status(), why, deleted);
     }
 
-    /** Returns a copy that is marked as not run, although it is built and nothing excuses it. */
+    /** Returns a copy with the status {@code NEVER_RAN}: the line is built and could have run. */
     ChangedLine neverRan() {
         return notRun(Reason.NONE);
     }
@@ -53,17 +55,17 @@ public record ChangedLine(String path, int number, String function, Status statu
         return new ChangedLine(path, number, function, status, reason, /* deleted= */ true);
     }
 
-    /** The path, marked if the line is one of the base. */
+    /** The path as a report shows it, with the prefix "deleted" for a deleted line. */
     String fileLabel() {
         return (deleted ? "deleted " : "") + path;
     }
 
-    /** Whether the line is among those that should run. */
+    /** Whether the line counts towards the percentage of coverage. */
     public boolean isExpectedToRun() {
         return status != Status.FOLDED && status != Status.EXEMPT;
     }
 
-    /** Lines of one file in ascending order, such as {@code mm/a.c:1-3,7}. */
+    /** Formats the location of some lines of one file, such as {@code mm/a.c:1-3,7}. */
     static String location(List<ChangedLine> lines) {
         BitSet numbers = new BitSet();
         lines.forEach(line -> numbers.set(line.number()));

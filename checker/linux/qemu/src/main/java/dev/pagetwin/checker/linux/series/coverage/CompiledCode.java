@@ -9,8 +9,11 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Tells which lines of the patched kernel's source were compiled, and which instructions they gave. {@link Probes}
- * builds on these facts. They come from the line table, and from the {@code #if} directives around each line.
+ * Tells which lines of the patched kernel's source were compiled, and which instructions they gave. The answers come
+ * from the kernel's line table, and from the {@code #if} directives around each line.
+ *
+ * <p>Instructions are returned as a {@link Probe}: the source counts as run if one of the probe's instructions has run.
+ * A {@link Unit} is a piece of source, such as a statement, a definition or the head of a branch.
  */
 final class CompiledCode {
     private final LineTable table;
@@ -53,15 +56,19 @@ final class CompiledCode {
         return conditionals(file).probeOfLeftOutLine(line);
     }
 
-    /** Whether a line is certainly compiled if the witness is compiled: no {@code #if} can drop the line alone. */
-    boolean isCompiledWhenever(SourceFile file, Unit witness, int line) {
-        return conditionals(file).isCompiledWhenever(line, witness.first());
+    /** Whether a line is certainly compiled if a unit is compiled. False if an {@code #if} could drop only the line. */
+    boolean isCompiledWhenever(SourceFile file, Unit compiledUnit, int line) {
+        return conditionals(file).isCompiledWhenever(line, compiledUnit.first());
     }
 
     /**
-     * Returns the instructions of a statement or condition that is to stand in for a line. The result is {@link
-     * Probe#NOTHING_TO_RUN} for any other kind of unit. It is also {@code NOTHING_TO_RUN} if an {@code #if} could leave
-     * out the line and keep the unit, since the unit then proves nothing about the line.
+     * Returns the instructions of a unit, as evidence that a nearby line without instructions has run. The result is
+     * {@link Probe#NOTHING_TO_RUN} if the unit is no such evidence. That is so in two cases:
+     *
+     * <ul>
+     *   <li>The unit is an empty statement, or is neither a statement nor the head of a branch or loop.
+     *   <li>An {@code #if} could leave out the line and keep the unit.
+     * </ul>
      */
     Probe standInCode(SourceFile file, Unit unit, int line) {
         boolean isCode = unit.is(Unit.Kind.STATEMENT, Unit.Kind.CONTROL) && !unit.doesNothing();
@@ -72,14 +79,17 @@ final class CompiledCode {
     }
 
     /**
-     * Whether it is unknown if a definition was compiled. For example, both arms of an {@code #if} define the same
-     * macro, and the condition of the {@code #if} cannot be evaluated.
+     * Whether the compiler may have used another definition of the same name in place of this one. For example, both
+     * arms of an {@code #if} define the same macro, and the condition of the {@code #if} cannot be evaluated.
      */
     boolean isAmbiguousDefinition(SourceFile file, Unit unit) {
-        return file.units().stream()
-                .anyMatch(other -> other.name().equals(unit.name())
-                        && !isLeftOut(file, other.first())
-                        && !isCompiledWhenever(file, other, unit.first()));
+        for (Unit other : file.units()) {
+            boolean mayDefineName = other.name().equals(unit.name()) && !isLeftOut(file, other.first());
+            if (mayDefineName && !isCompiledWhenever(file, other, unit.first())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns the {@code #if} arms of a file, which tell the lines that the preprocessor has left out. */

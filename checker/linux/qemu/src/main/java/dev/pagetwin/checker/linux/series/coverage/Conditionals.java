@@ -13,16 +13,18 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Tells which parts of a file the preprocessor left out. An <em>arm</em> is the text between two directives of an
- * {@code #if} ... {@code #elif} ... {@code #else} ... {@code #endif}. An arm was built if the line table has code in
- * it. Otherwise its condition is evaluated against the config, which may give {@link Truth#UNKNOWN}.
+ * Tells which parts of a kernel source file the preprocessor left out. An <em>arm</em> is the text between two
+ * directives of an {@code #if} ... {@code #elif} ... {@code #else} ... {@code #endif}.
+ *
+ * <p>An arm was certainly built if the kernel's line table has instructions for it. Otherwise its condition is
+ * evaluated against the enabled config options, which may give {@link Truth#UNKNOWN}.
  */
 record Conditionals(List<Arm> arms) {
 
     /**
      * One arm, from the line of its own directive to the line of the next directive.
      *
-     * @param whyLeftOut why the arm is left out, if it is
+     * @param whyLeftOut the reason to report; it applies only if {@code isBuilt} is {@code NO}
      */
     record Arm(int first, int last, Truth isBuilt, Reason whyLeftOut) {
         boolean contains(int line) {
@@ -39,26 +41,28 @@ record Conditionals(List<Arm> arms) {
         return new Conditionals(arms);
     }
 
-    /**
-     * The arms between an {@code #if} and its {@code #endif}. An arm with code was certainly built.
-     */
+    /** Returns the arms between an {@code #if} and its {@code #endif}. */
     private static List<Arm> arms(IfSection section, BitSet linesWithCode, Set<String> options) {
         List<Arm> arms = new ArrayList<>();
         // Whether an earlier arm of this section was built.
         Truth earlierArmBuilt = Truth.NO;
         List<Formula> negatedEarlierConditions = new ArrayList<>();
         for (IfSection.Arm arm : section.arms()) {
-            Formula conditionHolds = Formula.parse(arm.condition(), /* expectedValue= */ true);
-            Truth condition = conditionHolds.evaluate(options);
+            Formula condition = Formula.parse(arm.condition(), /* expectedValue= */ true);
+            Truth conditionHolds = condition.evaluate(options);
             boolean hasCode = !linesWithCode.get(arm.first(), arm.last()).isEmpty();
-            Truth built = hasCode ? Truth.YES : earlierArmBuilt.not().and(condition);
-            List<Formula> guard = new ArrayList<>(negatedEarlierConditions);
-            guard.add(conditionHolds);
-            Reason whyLeftOut = whyLeftOut(new Formula.All(guard), options, earlierArmBuilt == Truth.YES);
+            Truth built = hasCode ? Truth.YES : earlierArmBuilt.not().and(conditionHolds);
+
+            // For the second arm of "#if A ... #elif B", the requirements are !A and B.
+            List<Formula> requirements = new ArrayList<>(negatedEarlierConditions);
+            requirements.add(condition);
+            Reason whyLeftOut = whyLeftOut(new Formula.All(requirements), options, earlierArmBuilt == Truth.YES);
             arms.add(new Arm(arm.first(), arm.last(), built, whyLeftOut));
-            negatedEarlierConditions.add(Formula.parse(arm.condition(), /* expectedValue= */ false));
-            // A header is compiled both as C and as assembly, so after a test of __ASSEMBLY__ later arms may be built
-            // too.
+
+            Formula negatedCondition = Formula.parse(arm.condition(), /* expectedValue= */ false);
+            negatedEarlierConditions.add(negatedCondition);
+            // A header is compiled both as C and as assembly. So if this arm tests __ASSEMBLY__, a later arm may be
+            // built as well as this one.
             boolean testsLanguage = arm.condition().stream().anyMatch(word -> word.startsWith("__ASSEMBL"));
             earlierArmBuilt = testsLanguage ? Truth.UNKNOWN : earlierArmBuilt.or(built);
         }
@@ -68,28 +72,32 @@ record Conditionals(List<Arm> arms) {
     /**
      * Returns the reason to report if an arm is left out. If more config options would build it, the reason names them.
      *
-     * @param guard the formula that the arm's condition holds, and the conditions of all earlier arms do not
+     * @param requirement what must hold for the arm to be built
      * @param isEarlierArmBuilt whether an earlier arm is built in its place
      */
-    private static Reason whyLeftOut(Formula guard, Set<String> options, boolean isEarlierArmBuilt) {
-        Optional<Set<String>> missingOptions = guard.missingOptions(options::contains);
+    private static Reason whyLeftOut(Formula requirement, Set<String> options, boolean isEarlierArmBuilt) {
+        Optional<Set<String>> missingOptions = requirement.missingOptions(options::contains);
         if (missingOptions.isPresent() && !missingOptions.get().isEmpty()) {
             return Reason.of(Reason.Kind.OPTION, missingOptions.get());
         }
         // An empty optional means that enabling more options cannot build the arm. An example is the #else of an #ifdef
         // whose option is enabled.
-        boolean isInactiveElse = isEarlierArmBuilt || missingOptions.isEmpty();
+        boolean moreOptionsCannotHelp = missingOptions.isEmpty();
+        boolean isInactiveElse = isEarlierArmBuilt || moreOptionsCannotHelp;
         return Reason.of(isInactiveElse ? Reason.Kind.ELSE : Reason.Kind.IFDEF, List.of());
     }
 
-    /** Whether the place just before this line was left out. */
+    /**
+     * Whether a line is in an arm that was left out. The directive that ends an arm counts as part of it, because
+     * callers also ask about code that a patch has deleted just before the line.
+     */
     boolean isLeftOut(int line) {
         return outermostExcludingArm(line).isPresent();
     }
 
     /**
-     * Explains why the place just before this line was left out. The result is a {@link Probe} with no instructions,
-     * which only carries the reason. If nested arms are left out, the outermost arm gives the reason.
+     * Explains why a line was left out. The result is a {@link Probe}, a set of instructions, which here is empty and
+     * only carries the reason. If nested arms are left out, the outermost arm gives the reason.
      */
     Probe probeOfLeftOutLine(int line) {
         return outermostExcludingArm(line)
@@ -104,10 +112,12 @@ record Conditionals(List<Arm> arms) {
     }
 
     /**
-     * Whether {@code line} is certainly compiled, given that the line {@code witness} is compiled. That holds if each
-     * arm around {@code line} is known to be built, or contains {@code witness} too.
+     * Whether {@code line} is certainly compiled, given that {@code compiledLine} is. That holds if each arm around
+     * {@code line} is known to be built, or contains {@code compiledLine} too.
      */
-    boolean isCompiledWhenever(int line, int witness) {
-        return arms.stream().allMatch(arm -> arm.isBuilt == Truth.YES || !arm.contains(line) || arm.contains(witness));
+    boolean isCompiledWhenever(int line, int compiledLine) {
+        return arms.stream()
+                .filter(arm -> arm.contains(line))
+                .allMatch(arm -> arm.isBuilt == Truth.YES || arm.contains(compiledLine));
     }
 }

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Tells the user which changed code did not run, and which command-line options may make it run. For example:
+ * Tells the user which code of a patch series did not run, and which command-line options may make it run. For example:
  *
  * <pre>
  * never ran: mm/a.c:3-5 in f()
@@ -19,6 +19,9 @@ import java.util.stream.Collectors;
  *   depends on: a.enabled
  * To test what it guards: --append a.enabled=VALUE
  * </pre>
+ *
+ * <p>The first three lines describe a {@link Gap}: changed lines of one function that never ran for the same cause.
+ * {@code a.enabled} is a {@link Knob}: a run-time setting that the series adds, such as a module parameter or a sysctl.
  */
 public final class CoverageAdvice {
     private CoverageAdvice() {}
@@ -68,8 +71,8 @@ public final class CoverageAdvice {
     }
 
     /**
-     * Returns the knobs to suggest to the user. A knob is suggested if it guards a gap, or if it is tested on the way
-     * to a function that never ran.
+     * Returns the knobs to suggest to the user. These are the unset knobs that keep lines from running. If a whole
+     * function never ran, the knobs in the last condition on the way to it are added, even if the run has set them.
      */
     private static Set<Knob> knobsWorthSetting(CoverageReport report) {
         Set<Knob> knobs = new LinkedHashSet<>(report.guardingKnobs());
@@ -86,7 +89,9 @@ public final class CoverageAdvice {
      * cause may be a false {@code IS_ENABLED()}.
      */
     private static boolean mayNeedConfig(ChangedLine line) {
-        return line.status() == Status.NOT_BUILT && line.reason().kind() != Reason.Kind.NO_BASE;
+        // Such a line was deleted by the series, and there is no working unpatched kernel ("base") to run it on.
+        boolean lacksUnpatchedKernel = line.reason().kind() == Reason.Kind.NO_BASE;
+        return line.status() == Status.NOT_BUILT && !lacksUnpatchedKernel;
     }
 
     /** The config lines that would build more of the series, separated by commas. */

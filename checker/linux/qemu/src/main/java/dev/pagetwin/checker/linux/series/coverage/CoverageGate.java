@@ -9,7 +9,8 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether enough of a series ran for a pass. If not, {@link CoverageAdvice} tells how to run the rest.
+ * Decides whether the tests have run enough of a patch series for a pass. If not, {@link CoverageAdvice} tells how to
+ * run the rest.
  *
  * <p>Coverage falls short if any of these holds:
  *
@@ -20,21 +21,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>fewer than {@code failUnder} percent of the changed lines ran.
  * </ul>
  *
+ * <p>A {@link Gap} is a group of changed lines in one function that are built, but never ran.
+ *
  * @param failUnder the percentage of the changed lines that must run; 0 accepts anything
  */
 public record CoverageGate(int failUnder) {
 
     /**
-     * Whether running more tests could improve a coverage that is too low. Lines behind an unset knob are ignored,
-     * because no test can reach them.
+     * Whether the coverage is too low, and running more tests could improve it. Lines that depend on an unset knob are
+     * ignored, because no test can reach them.
      */
     public boolean wantsMoreSearch(CoverageReport report) {
-        Set<ChangedLine> guarded = Set.copyOf(report.linesBehindKnobs());
-        List<HunkCoverage> unguardedHunks =
-                report.hunks().stream().map(hunk -> hunk.without(guarded)).toList();
-        CoverageReport unguardedReport = report.withHunks(unguardedHunks, /* moreGaps= */ List.of());
-        boolean fallsShort = whyTooLow(unguardedReport) != null;
-        return fallsShort && !unguardedReport.gaps().isEmpty();
+        Set<ChangedLine> behindKnobs = Set.copyOf(report.linesBehindKnobs());
+        List<HunkCoverage> remainingHunks =
+                report.hunks().stream().map(hunk -> hunk.without(behindKnobs)).toList();
+        CoverageReport remaining = report.withHunks(remainingHunks, /* moreGaps= */ List.of());
+        boolean fallsShort = whyTooLow(remaining) != null;
+        return fallsShort && !remaining.gaps().isEmpty();
     }
 
     /** Why the coverage is too low for a pass, or null if it is enough. */
@@ -67,14 +70,12 @@ public record CoverageGate(int failUnder) {
         return reachesPercentage ? null : "only " + report.linesRan() + ", less than " + failUnder + "%";
     }
 
-    /**
-     * Returns the reason for a report in which no changed line has an instruction that could run. The "base" in one of
-     * the reasons is the kernel without the series, on which deleted lines must run.
-     */
+    /** Returns the reason for a report in which no changed line has an instruction that could run. */
     private static String whyNothingCanRun(CoverageReport report) {
         if (report.hasLineOptimisedAway()) {
             return "cannot tell whether the changed lines ran: the compiler removed or merged them";
         }
+        // The base is the kernel without the series. Only that kernel can run the lines that the series deletes.
         if (report.lines().stream().anyMatch(line -> line.reason().kind() == Reason.Kind.NO_BASE)) {
             return "no working base to run the deleted lines on";
         }
@@ -96,11 +97,12 @@ public record CoverageGate(int failUnder) {
     }
 
     /**
-     * Whether a function never ran only because it is called under a new or changed condition. The function is then
-     * like the body of a new branch: it lowers the percentage, but does not fail the gate by itself. This leniency does
-     * not apply if the condition tests a new knob.
+     * Whether a function never ran only because its call is under a condition that the series adds or changes. The
+     * function is then treated like the body of a new branch: it lowers the percentage, but is no failure by itself.
+     * Returns false if the condition tests a new knob.
      */
     private static boolean isOnlyCalledFromChangedBranch(Gap gap, CoverageReport report) {
+        // The last condition that ran on the way to the function, or null if none was found.
         Condition condition = gap.condition();
         if (condition == null || !report.knobsTestedBefore(gap).isEmpty()) {
             return false;

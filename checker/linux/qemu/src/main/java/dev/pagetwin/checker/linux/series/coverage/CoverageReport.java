@@ -19,11 +19,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The result of measuring a series: the status of each changed line, hunk by hunk. It also formats that result as text,
- * lcov and JSON. {@link PatchCoverage} makes it, and {@link CoverageGate} judges it.
+ * Tells which changed lines of a patch series ran in the tests, hunk by hunk. It also formats that result as text, lcov
+ * and JSON. {@link PatchCoverage} makes the report, and {@link CoverageGate} decides whether it is enough for a pass.
  *
- * @param gaps the lines that never ran. A gap is a group of lines with the same cause. Gaps that a knob guards come
- * first, and then gaps that are whole functions.
+ * @param gaps the lines that never ran, in groups with the same cause. The gaps that depend on an unset knob come
+ *     first, and then the gaps that are whole functions.
  * @param knobs the run-time settings that the series adds, such as sysctls
  */
 public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob> knobs) {
@@ -68,7 +68,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return lines().stream().anyMatch(line -> line.reason().kind() == Reason.Kind.OPTIMISED);
     }
 
-    /** Whether there are changed lines, and each is either not built or exempt because the guest cannot reach it. */
+    /** Whether there are changed lines, but each is either not built, or exempt because no test can reach it. */
     public boolean hasNoRunnableLine() {
         return !lines().isEmpty() && count(Status.NOT_BUILT) + count(Status.EXEMPT) == lines().size();
     }
@@ -81,13 +81,14 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
                 .toList();
     }
 
-    /** Returns the unset knobs that guard any gap. */
+    /** Returns the knobs that the run did not set, and on which some gap depends. */
     List<Knob> guardingKnobs() {
         return gaps.stream().flatMap(gap -> gap.knobs().stream()).distinct().toList();
     }
 
     /**
-     * Returns the new knobs that a gap's condition tests. Setting such a knob differently may make the gap's lines run.
+     * Returns the writable knobs in the last condition that ran on the way to a gap. Setting such a knob differently
+     * may make the gap's lines run.
      */
     List<Knob> knobsTestedBefore(Gap gap) {
         Condition condition = gap.condition();
@@ -131,8 +132,8 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         Collection<List<ChangedLine>> linesByReason =
                 group(line -> line.status() == status, line -> line.reason().text());
         for (List<ChangedLine> lines : linesByReason) {
-            // A folded line was merged into nearby code by the compiler. It has no further reason, so the status is
-            // shown.
+            // FOLDED means that the compiler has merged the line into nearby code. Such a line has no reason attached,
+            // so the name of the status is shown instead.
             String reason = status == Status.FOLDED
                     ? status.text()
                     : lines.get(0).reason().text();
@@ -173,8 +174,8 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     }
 
     /**
-     * The lines that count, as an lcov tracefile. Lines that were not built have a count of 0, so that no consumer
-     * overlooks them.
+     * Returns the lines that are expected to run, as an lcov tracefile. Lines that were not built are listed as run 0
+     * times, so that tools which read the file show them as untested.
      */
     public String lcov() {
         // For each path, whether each line ran. A line that is listed twice must have run both times.
@@ -204,7 +205,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return CoverageJson.of(this);
     }
 
-    /** The matching lines inside functions, grouped by function. */
+    /** Returns the lines that pass a filter, grouped by function. Lines outside functions are left out. */
     Collection<List<ChangedLine>> linesByFunction(Predicate<ChangedLine> filter) {
         return group(filter.and(line -> !line.function().isEmpty()), line -> line.path() + ":" + line.function());
     }

@@ -9,8 +9,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the code that uses a macro, variable, type or function, for {@link Probes}. Such a definition may have no
- * instructions of its own, and then counts as run if one of its uses has run.
+ * Finds the kernel code that uses a macro, variable, type or function. Such a definition may have no instructions of
+ * its own. For coverage, it then counts as run if one of its uses has run.
+ *
+ * <p>A {@link Unit} is a piece of source, such as a statement or a definition. Its {@link Probe} is the set of
+ * instructions that show that it has run.
  *
  * <p>The search is recursive. If the macro {@code A} is used only by the macro {@code B}, then the uses of {@code B}
  * count as uses of {@code A}.
@@ -22,7 +25,7 @@ final class DefinitionUses {
     /** The longest chain of definitions that is followed, as when one macro is used only by another. */
     private static final int MAX_NESTING = 4;
 
-    /** The index of "(" among the tokens of {@code # define NAME (}. */
+    /** The index of "(" in a macro with parameters, whose tokens begin with "#", "define", the name and "(". */
     private static final int AFTER_MACRO_NAME = 3;
 
     private final PatchedTree tree;
@@ -38,25 +41,29 @@ final class DefinitionUses {
     }
 
     /**
-     * Returns the union of the probes of all units that use a definition. {@code probes} gives the probe of each such
-     * unit, and calls this method again if that unit is itself a definition.
+     * Returns the union of the probes of all units that use a definition.
+     *
+     * @param probes gives the probe of each such unit. If the unit is itself a definition, it calls this method again.
      */
     Probe probeOfUses(SourceFile file, Unit definition, Probes probes) {
         String name = definition.name();
         String key = file.path() + ":" + name;
-        // Return the cached probe if there is one. Give up on a nameless definition, and on too long a chain.
-        if (name.isEmpty() || usesByDefinition.containsKey(key) || nestingDepth == MAX_NESTING) {
-            return usesByDefinition.getOrDefault(key, Probe.NOTHING_TO_RUN);
+        Probe cached = usesByDefinition.get(key);
+        if (cached != null) {
+            return cached;
+        }
+        if (name.isEmpty() || nestingDepth == MAX_NESTING) {
+            return Probe.NOTHING_TO_RUN;
         }
         // This placeholder ends the recursion if definitions refer to each other.
         usesByDefinition.put(key, Probe.NOTHING_TO_RUN);
         nestingDepth++;
         List<Probe> found = findUses(file, definition, probes);
         nestingDepth--;
+        // An unused constant is ignored, but an unused macro with parameters is reported as optimised away. pr_fmt is
+        // an exception, because files define it for the printk macros and never name it again.
         if (isMacroWithParameters(definition) && !name.equals("pr_fmt")) {
-            // If no use has instructions, the union below yields this probe in place of NOTHING_TO_RUN. So an unused
-            // macro with parameters is reported, while an unused constant is ignored. pr_fmt is an exception, because
-            // files define it for the printk macros and never name it again.
+            // This is a fallback: union() ignores it if any use has instructions.
             found.add(Probe.OPTIMISED_AWAY);
         }
         Probe probe = Probe.union(found.stream());
@@ -71,19 +78,19 @@ final class DefinitionUses {
         boolean isGlobalVariable = !words.contains("static") && words.contains("=") && words.contains(";");
         boolean isVisibleElsewhere = definingFile.path().endsWith(".h") || isGlobalVariable;
         // The deeper the chain of definitions, the fewer files are searched, which bounds the total work.
-        List<SourceFile> users =
+        List<SourceFile> files =
                 isVisibleElsewhere ? tree.filesMentioning(name, MAX_FILES / nestingDepth) : List.of(definingFile);
         List<Probe> found = new ArrayList<>();
-        for (SourceFile user : users) {
+        for (SourceFile file : files) {
             // In a file with its own definition of the name, the name means something else.
-            boolean hasOwnDefinition = user != definingFile
-                    && user.units().stream().anyMatch(unit -> unit.name().equals(name));
+            boolean hasOwnDefinition = file != definingFile
+                    && file.units().stream().anyMatch(unit -> unit.name().equals(name));
             if (hasOwnDefinition) {
                 continue;
             }
-            for (int i = 0; i < user.units().size(); i++) {
-                if (refersTo(user.units().get(i), name)) {
-                    found.add(probes.probeOfUnit(user, i));
+            for (int i = 0; i < file.units().size(); i++) {
+                if (refersTo(file.units().get(i), name)) {
+                    found.add(probes.probeOfUnit(file, i));
                 }
             }
         }

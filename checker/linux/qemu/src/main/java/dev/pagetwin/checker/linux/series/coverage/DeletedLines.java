@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Measures the coverage of the lines that a series deletes. The patched kernel no longer has them, so at first the code
- * around a deletion stands in for it. But only the base, the kernel without the series, can show that a test runs the
- * deleted lines themselves.
+ * Measures the coverage of the lines that a patch series deletes. The patched kernel no longer has them, so its report
+ * only tells whether the code around each deletion ran. The deleted lines themselves must be run on the <em>base</em>,
+ * the kernel without the series.
  *
  * <ol>
  *   <li>The series is reversed, so that its deleted lines become added lines of the base, which a {@link PatchCoverage}
@@ -29,7 +29,7 @@ public final class DeletedLines {
     /** The deleted lines that have to run, numbered as in the base. */
     private final Set<SourceLine> requiredLines = new HashSet<>();
 
-    /** Whether the user stopped the run before the base had finished. */
+    /** Whether the user stopped {@link #run} while some deleted lines had still not run. */
     private boolean interrupted;
 
     /**
@@ -46,10 +46,10 @@ public final class DeletedLines {
         List<HunkCoverage> reversedHunks =
                 reversedSeries.measureLinesOnly(new BitSet()).hunks();
         for (int i = 0; i < patchedHunks.size(); i++) {
-            // Rewritten lines are measured in the patched kernel. The lines of a removed function are left out too,
-            // because the deleted calls to it are measured.
+            // If a hunk only rewrites lines, it is enough to measure the new lines in the patched kernel.
             if (losesCode(reversedHunks.get(i), patchedHunks.get(i))) {
                 requiredLines.addAll(reversedHunks.get(i).lines().stream()
+                        // Skip the lines of a function that the series removes. The deleted calls to it are measured.
                         .filter(patched::hasFunctionOf)
                         .map(ChangedLine::sourceLine)
                         .toList());
@@ -60,10 +60,10 @@ public final class DeletedLines {
     /** Whether a hunk removes code: it has code in the base, and less or none in the patched kernel. */
     private static boolean losesCode(HunkCoverage reversedHunk, HunkCoverage hunk) {
         // If the reversed hunk only deletes, then the hunk itself only adds.
-        boolean hasCodeInBase = !reversedHunk.onlyDeletes();
+        boolean onlyAdds = reversedHunk.onlyDeletes();
         boolean hasLessCodeAfterwards =
                 hunk.onlyDeletes() || reversedHunk.lines().size() > hunk.lines().size();
-        return hasCodeInBase && hasLessCodeAfterwards;
+        return !onlyAdds && hasLessCodeAfterwards;
     }
 
     /** The instructions of the deleted lines that have not run, given the instructions that the base has run. */
@@ -95,8 +95,8 @@ public final class DeletedLines {
             return;
         }
         base.boot(executed);
-        // Start with the fast measurement. The full measurement also exempts unreachable lines, but it takes longer
-        // than running the first few programs. Those programs usually run all the lines anyway.
+        // measureLinesOnly() does not drop the lines that no test can reach, as measure() does. But measure() takes
+        // longer than running the first few programs, and those usually run all the lines anyway.
         BitSet missed = instructionsNotRunIn(reversedSeries.measureLinesOnly(executed));
         for (int i = 0; i < programs.size(); i++) {
             if (missed.isEmpty() || context.stop().shouldStop()) {
@@ -113,8 +113,8 @@ public final class DeletedLines {
     }
 
     /**
-     * Returns the patched kernel's report with the deleted lines in place of the code that stood in for them. After an
-     * interrupt the report is unchanged.
+     * Returns the patched kernel's report, with the deleted lines in place of the code around them. If the user has
+     * interrupted {@link #run}, the report is unchanged.
      *
      * @param executed the instructions that the base has run
      */
@@ -130,6 +130,7 @@ public final class DeletedLines {
             // If the reversed hunk only deletes, the series' hunk only adds, and has no deleted lines.
             hunks.add(reversedHunk.onlyDeletes() ? hunk : hunk.withDeleted(countedAsDeleted(reversedHunk.lines())));
         }
+        // A gap is a group of lines that never ran for the same cause.
         List<Gap> gaps = new ArrayList<>();
         for (Gap gap : ofBase.gaps()) {
             gaps.add(new Gap(
@@ -146,7 +147,7 @@ public final class DeletedLines {
                 .toList();
     }
 
-    /** Marks each deletion of statements as untested, since there is no base that could run them. */
+    /** Adjusts a report for the case that there is no working base: each deletion of statements counts as untested. */
     public static CoverageReport withoutBase(CoverageReport report) {
         List<HunkCoverage> hunks = new ArrayList<>();
         for (HunkCoverage hunk : report.hunks()) {
@@ -155,9 +156,10 @@ public final class DeletedLines {
         return report.withHunks(hunks, /* moreGaps= */ List.of());
     }
 
-    /** Marks a line that stood in for deleted statements as not run, for lack of a base. */
+    /** Marks the line next to a deletion as not run, if it ran and is in a function. */
     private static ChangedLine markUntestedWithoutBase(ChangedLine line) {
-        return line.ran() && !line.function().isEmpty() ? line.notRun(Reason.of(Reason.Kind.NO_BASE, List.of())) : line;
+        boolean ranInFunction = line.ran() && !line.function().isEmpty();
+        return ranInFunction ? line.notRun(Reason.of(Reason.Kind.NO_BASE, List.of())) : line;
     }
 
     /** Whether no deleted line counts towards the coverage. */

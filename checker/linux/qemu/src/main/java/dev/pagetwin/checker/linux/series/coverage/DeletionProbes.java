@@ -7,14 +7,18 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * Measures a hunk that only deletes code from a C or assembly file, for {@link SourceHunks}. The patched kernel no
- * longer has the deleted lines, so the code that remains around them stands in.
+ * Chooses the {@link Probe} for a hunk that only deletes code from a C or assembly file. A probe is a set of
+ * instructions: the hunk counts as covered if one of them runs. The patched kernel no longer has the deleted lines, so
+ * the instructions come from the code that remains.
  *
- * @param before the file without the series
- * @param after the file with the series
+ * <p>The files are read as {@link Unit}s: statements, definitions, heads of branches, braces and so on. For a hunk that
+ * only deletes, {@code newFirst()} is the line after the deletion.
+ *
+ * @param before the unpatched file
+ * @param after the patched file
  */
 record DeletionProbes(SourceFile before, SourceFile after, Probes probes) {
-    /** Returns the probe for a hunk that only deletes: the code next to it, or the uses of what it defined. */
+    /** Returns the code next to the deletion. For deleted definitions, returns the code that still uses their names. */
     Probe probeOf(Series.Hunk hunk) {
         List<Unit> deleted = before.unitIndexesOnLines(hunk.oldFirst(), hunk.oldLast())
                 .mapToObj(before.units()::get)
@@ -30,7 +34,7 @@ record DeletionProbes(SourceFile before, SourceFile after, Probes probes) {
                 deleted.stream().map(unit -> probes.probeOfUses(after, unit)).filter(Probe::hasInstructions));
     }
 
-    /** Whether the place just before a line is inside a statement, a block or a function. */
+    /** Whether a deletion just before this line of the patched file was inside a statement, a block or a function. */
     private boolean isInsideCode(int line) {
         // The first unit on or after the line. There is none at the end of the file.
         OptionalInt nextIndex =
@@ -40,21 +44,24 @@ record DeletionProbes(SourceFile before, SourceFile after, Probes probes) {
         }
         int index = nextIndex.getAsInt();
         Unit next = after.units().get(index);
+        // The depth is the number of blocks around the unit.
         boolean inBlock = next.depth() > 0 && !next.is(Unit.Kind.DECLARATION);
         boolean inUnit = next.first() < line;
-        boolean inFunction = after.functionAroundUnit(index).stream().anyMatch(unit -> unit.first() < line);
+        List<Unit> unitsOfFunction = after.functionAroundUnit(index);
+        boolean inFunction = unitsOfFunction.stream().anyMatch(unit -> unit.first() < line);
         return inUnit || inBlock || inFunction;
     }
 
     /**
      * Returns the line at which a deletion is reported. Normally that is the line before the deletion. If that line is
-     * a condition, the line after the deletion is used instead, because a condition runs even when its block does not.
+     * the head of a branch or loop, the line after the deletion is used instead, because a head runs even when its body
+     * does not.
      */
     int reportedLine(Series.Hunk hunk) {
         // For a hunk that adds no line, a diff gives the line before the deletion as the start.
         int previous = Math.max(1, hunk.newStart());
-        boolean opensBlock = after.unitIndexesOnLines(previous, previous)
+        boolean followsHead = after.unitIndexesOnLines(previous, previous)
                 .anyMatch(i -> after.units().get(i).is(Unit.Kind.CONTROL));
-        return opensBlock ? hunk.newFirst() : previous;
+        return followsHead ? hunk.newFirst() : previous;
     }
 }

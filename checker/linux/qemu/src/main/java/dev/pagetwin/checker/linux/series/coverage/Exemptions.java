@@ -7,19 +7,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Exempts the changed lines that no test can run, so that {@link PatchCoverage} does not count them as untested. An
- * exempt line is reported with the reason, such as that nothing in this kernel calls its function.
+ * Exempts the lines of a patch series that no test can run, so that {@link PatchCoverage} does not count them as
+ * untested. An exempt line is reported with the reason, such as that nothing in this kernel calls its function.
  *
- * @param hunks every hunk of the series
+ * @param hunks every hunk of the series, with the instructions of each changed line
  */
 record Exemptions(PatchedTree tree, List<HunkProbes> hunks, Reachability reachability) {
-    /** Returns the line with the reason why the guest cannot reach it, or unchanged if there is no such reason. */
+    /** Returns the line marked as exempt if no test can reach it, and otherwise unchanged. */
     ChangedLine exemptIfUnreachable(ChangedLine line) {
         Optional<Reason> reason = whyUnreachable(line);
         return reason.isPresent() ? line.notRun(reason.get()) : line;
     }
 
-    /** Returns why a line that did not run is exempt: the guest cannot reach it. Empty if it is not exempt. */
+    /** Returns why no test can reach a line. Empty if the line is not exempt. */
     private Optional<Reason> whyUnreachable(ChangedLine line) {
         // The candidates are the lines that never ran, and the lines for which the compiler has left no instruction.
         boolean mayBeExempt = line.status() == Status.NEVER_RAN || line.reason().kind() == Reason.Kind.OPTIMISED;
@@ -28,7 +28,7 @@ record Exemptions(PatchedTree tree, List<HunkProbes> hunks, Reachability reachab
         }
         SourceFunction function = tree.functionAt(line.path(), line.number()).orElse(null);
         if (function == null) {
-            // The line is in a macro or a table, so the code that uses it decides.
+            // The line is in a macro or a table. Its "probe" holds the instructions of the code that uses it.
             return reachability.whyUnreachable(
                     HunkProbes.probeOfLine(hunks, line).instructions());
         }
@@ -52,11 +52,14 @@ record Exemptions(PatchedTree tree, List<HunkProbes> hunks, Reachability reachab
                 .toList();
         for (String path : paths) {
             boolean existedBefore = tree.unpatchedFile(path).words().contains(name);
-            if (existedBefore
-                    || tree.patchedFile(path).units().stream().anyMatch(unit -> Reachability.usesName(unit, name))) {
+            if (existedBefore || patchedFileUses(path, name)) {
                 return false;
             }
         }
         return true;
+    }
+
+    private boolean patchedFileUses(String path, String name) {
+        return tree.patchedFile(path).units().stream().anyMatch(unit -> Reachability.usesName(unit, name));
     }
 }

@@ -18,14 +18,15 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Groups the changed lines that never ran into {@link Gap}s, for the report of {@link PatchCoverage}. The lines of a
- * gap are in one function, and the same condition kept them from running.
+ * Groups the lines of a patch series that never ran into {@link Gap}s, for the coverage report. The lines of a gap are
+ * in one function, and have the same <em>last condition</em>: the last {@code if} or the like that ran on the way to
+ * them.
  *
  * <p>A {@link Knob} is a run-time setting that the series adds, such as a sysctl. Code often stays unreached because
- * the run left a new knob at its default. So each gap also names the unset knobs that guard it.
+ * the run did not set a new knob. The knob then <em>guards</em> that code, and the gap names the knob.
  */
 final class GapFinder {
-    /** The order of gaps in the report. */
+    /** The order in the report: by {@link KnobRelation}, and then whole functions before parts of functions. */
     private static final Comparator<Gap> MOST_USEFUL_FIRST =
             Comparator.comparing(GapFinder::knobRelation).thenComparingInt(gap -> gap.wholeFunction() ? 0 : 1);
 
@@ -36,6 +37,7 @@ final class GapFinder {
     /** How a gap relates to the unset knobs, in the order of the report. */
     private enum KnobRelation {
         CONDITION_TESTS_KNOB,
+        /** The lines are in the function that runs when the knob is set. */
         IN_WRITE_HANDLER,
         UNGUARDED
     }
@@ -64,8 +66,8 @@ final class GapFinder {
     }
 
     /**
-     * Whether a line must count as not run because an unset knob guards it, although the coverage says otherwise. Two
-     * kinds of line have no instruction of their own, and so can wrongly seem to have run:
+     * Whether a line seems to have run, but must count as not run because an unset knob guards it. Two kinds of line
+     * share their instructions with other code, and so can wrongly seem to have run:
      *
      * <ul>
      *   <li>a later operand of a condition that ran, such as {@code f()} in {@code knob && f()};
@@ -109,15 +111,15 @@ final class GapFinder {
     }
 
     /**
-     * Returns the unset knobs that guard a line. These are the knobs that its last condition tests. If {@code last} is
-     * null, a knob guards the line if the line is in the knob's write handler.
+     * Returns the unset knobs that guard a line. These are the knobs that its last condition tests. If no such
+     * condition was found, they are the knobs whose write handler contains the line.
      */
-    private List<Knob> guardingKnobs(ChangedLine line, @Nullable Condition last) {
+    private List<Knob> guardingKnobs(ChangedLine line, @Nullable Condition lastCondition) {
         List<Knob> guards = new ArrayList<>();
         for (Knob knob : unsetKnobs) {
             boolean inHandler =
                     knob.path().equals(line.path()) && knob.writeHandlers().contains(line.function());
-            if (last == null ? inHandler : last.tests(knob)) {
+            if (lastCondition == null ? inHandler : lastCondition.tests(knob)) {
                 guards.add(knob);
             }
         }
@@ -134,8 +136,8 @@ final class GapFinder {
     }
 
     /**
-     * Returns the condition that this line is part of, if the line may have been skipped by short-circuit evaluation
-     * after a test of an unset knob.
+     * Finds a condition such as {@code knob && f()}, where the knob is unset and {@code f()} is on this line.
+     * Short-circuit evaluation may then have skipped the line. Empty if the line is in no such condition.
      */
     private Optional<Condition> shortCircuitByKnob(ChangedLine line) {
         Set<String> knobVariables = new HashSet<>();

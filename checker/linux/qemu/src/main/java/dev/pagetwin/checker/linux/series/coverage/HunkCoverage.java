@@ -10,11 +10,13 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * The measured status of each line that counts in one hunk.
+ * Tells which changed lines of one hunk of a patch series ran in the tests.
  *
- * @param lines the added lines, then those that are {@link ChangedLine#deleted}; empty if it changes no executable code
- * @param onlyDeletes whether the hunk only deletes code. Until the deleted lines are measured on the base (see
- *     {@link DeletedLines}), {@code lines} then holds one surrounding line that stands in for them.
+ * <p>Deleted lines can only run on the unpatched kernel, so {@link DeletedLines} measures and adds them later. Until
+ * then, a hunk that only deletes has a single line, which represents the code around the deletion.
+ *
+ * @param lines the added lines, followed by the deleted lines; empty if the hunk changes no executable code
+ * @param onlyDeletes whether the hunk only deletes code
  */
 public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<ChangedLine> lines, boolean onlyDeletes) {
     HunkCoverage mapLines(UnaryOperator<ChangedLine> change) {
@@ -29,7 +31,7 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
                 onlyDeletes);
     }
 
-    /** Adds measured lines of the base. They replace the code that stood in for a deletion. */
+    /** Returns a copy with the deleted lines added. If the hunk only deletes, they replace its single line. */
     HunkCoverage withDeleted(List<ChangedLine> deleted) {
         if (deleted.isEmpty()) {
             return this;
@@ -40,18 +42,18 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
     }
 
     /**
-     * Returns the numbers of the patches, from 1, that may have changed a line of this hunk that ran. A
-     * {@link Status#FOLDED} line may have run, so it is included.
+     * Returns the patches that may have made the lines of this hunk that ran. Patches are numbered from 1. A line that
+     * the compiler has merged into nearby code ({@link Status#FOLDED}) may have run, so it is included.
      */
     public Set<Integer> patchesThatRan(Series series) {
         List<ChangedLine> ran = lines.stream()
                 .filter(line -> line.ran() || line.status() == Status.FOLDED)
                 .toList();
-        List<Integer> added = ran.stream()
+        List<Integer> addedLineNumbers = ran.stream()
                 .filter(line -> !line.deleted())
                 .map(ChangedLine::number)
                 .toList();
-        return ran.isEmpty() ? Set.of() : series.patchesThatMade(file, hunk, added);
+        return ran.isEmpty() ? Set.of() : series.patchesThatMade(file, hunk, addedLineNumbers);
     }
 
     public int count(Status status) {
@@ -80,6 +82,7 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
                     ? "surrounding code ran"
                     : count(Status.RAN) + " of " + Phrases.count(counted, "line") + " ran";
         }
+        // No line ran. The statuses sort from worst to best.
         ChangedLine worst =
                 lines.stream().min(Comparator.comparing(ChangedLine::status)).orElseThrow();
         return switch (worst.status()) {

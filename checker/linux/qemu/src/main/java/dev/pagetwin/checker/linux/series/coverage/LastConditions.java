@@ -16,11 +16,11 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Explains why a line never ran, by finding the last condition that did run on the way to it. The report shows that
- * condition, so that the user knows what a test would have to make true. {@link GapFinder} is the caller.
+ * Explains why a line of the kernel never ran, by finding the last condition that did run on the way to it. The
+ * coverage report shows that condition, so that the user knows what a test would have to change.
  *
- * <p>The search reads the source as {@link Unit}s (statements, labels, and heads of branches or loops), and asks the
- * line table which of them ran:
+ * <p>The search reads the source as {@link Unit}s (statements, labels, and heads of branches or loops). It has two
+ * cases:
  *
  * <ol>
  *   <li>If the line's function was entered, it walks back from the line to the nearest condition that ran and that can
@@ -64,12 +64,13 @@ final class LastConditions {
     }
 
     /**
-     * Walks back from the unit at an index to the nearest condition that ran and that can bypass the unit. Such a
-     * condition either encloses the unit, or comes before it and jumps away, as {@code if (err) return;} does.
+     * Walks back from the <em>target</em>, the unit at an index, to the nearest condition that ran and that can bypass
+     * the target. Such a condition either encloses the target, or comes before it and jumps away, as {@code if (err)
+     * return;} does.
      *
-     * <p>In this example the walk starts at {@code target()}. At the {@code else} it enters an earlier branch, which is
-     * not on the way to {@code target()}, and so it ignores {@code if (b)}. That branch ends at {@code if (a)}, which
-     * is the answer if it ran.
+     * <p>In this example the walk goes up from {@code target()} and passes the {@code else}. It is then in an earlier
+     * branch, which is not on the way to the target, so it ignores {@code if (b)}. The answer is {@code if (a)}, if
+     * that ran.
      *
      * <pre>{@code
      * if (a) {          // depth 1
@@ -82,19 +83,19 @@ final class LastConditions {
      *
      * @param followedLabels the goto labels whose jumps the search has followed already, so that it does not loop
      */
-    private Optional<Condition> searchBackwards(SourceFunction function, int index, Set<String> followedLabels) {
+    private Optional<Condition> searchBackwards(SourceFunction function, int targetIndex, Set<String> followedLabels) {
         List<Unit> units = function.units();
-        // The depth of the innermost block that holds both the start and the walk's position. A head with a smaller
-        // depth encloses the start.
-        int sharedBlockDepth = units.get(index).depth();
-        // True from an enclosing "else" or case label up to its "if" or "switch". Execution does not go through the
-        // code between them on its way to the start, so the labels and jumps there are ignored.
+        // The depth of the innermost block that holds both the target and the current unit. A head with a smaller depth
+        // encloses the target.
+        int sharedBlockDepth = units.get(targetIndex).depth();
+        // True while the walk is between the target's "else" and its "if", or between the target's case label and its
+        // "switch". That code is not on the way to the target, so its labels and jumps are ignored.
         boolean inEarlierBranch = false;
         // Unit 0 is the function's signature, which is neither a label nor a condition.
-        for (int i = index; i > 0; i--) {
+        for (int i = targetIndex; i > 0; i--) {
             Unit unit = units.get(i);
             String firstWord = unit.words().get(0);
-            // A deeper case label belongs to a switch that has ended before the start.
+            // A deeper case label belongs to a switch that has ended before the target.
             boolean isEnclosingCase =
                     unit.is(Kind.LABEL) && unit.depth() <= sharedBlockDepth && firstWord.matches("case|default");
             if (isEnclosingCase) {
@@ -106,26 +107,24 @@ final class LastConditions {
                 if (guardOfGoto.isPresent()) {
                     return guardOfGoto;
                 }
-            } else if (unit.is(Kind.CONTROL) && i < index) {
-                // This is the head of a branch or loop, other than the unit at which the walk began.
-                boolean enclosesStart = unit.depth() < sharedBlockDepth;
+            } else if (unit.is(Kind.CONTROL) && i < targetIndex) {
+                // This is the head of a branch or loop, other than the target itself.
+                boolean enclosesTarget = unit.depth() < sharedBlockDepth;
                 if (firstWord.equals("else")) {
-                    // An "else" tests nothing, so the walk goes on to its "if".
-                    if (enclosesStart) {
+                    // The walk goes on to the "if" that this "else" belongs to.
+                    if (enclosesTarget) {
                         inEarlierBranch = true;
-                        // Treat the two branches as one block, so that their "if" counts as enclosing the start.
+                        // Treat the two branches as one block, so that their "if" counts as enclosing the target.
                         sharedBlockDepth = unit.depth() + 1;
                     }
                     continue;
                 }
-                boolean canBypass = enclosesStart || (!inEarlierBranch && jumpsAway(units, i, sharedBlockDepth));
-                // The body of a "do" loop always runs.
-                if (canBypass
-                        && !firstWord.equals("do")
-                        && executed.anyLineRan(function.path(), unit.first(), unit.last())) {
+                boolean canBypass = enclosesTarget || (!inEarlierBranch && jumpsAway(units, i, sharedBlockDepth));
+                boolean bodyAlwaysRuns = firstWord.equals("do");
+                if (canBypass && !bodyAlwaysRuns && executed.anyLineRan(function.path(), unit.first(), unit.last())) {
                     return Optional.of(Condition.of(tree, function, unit));
                 }
-                if (enclosesStart) {
+                if (enclosesTarget) {
                     // The walk leaves this head's body, with all its branches, for the block around the head.
                     inEarlierBranch = false;
                     sharedBlockDepth = unit.depth();
@@ -165,8 +164,8 @@ final class LastConditions {
      */
     private static boolean jumpsAway(List<Unit> units, int headIndex, int sharedBlockDepth) {
         int headDepth = units.get(headIndex).depth();
-        // If the branch is nested in a further block, a "break" or "continue" may only leave an inner loop. Then only
-        // "return" and "goto" count.
+        // If the branch is deeper than the shared block, it may be in an inner loop. A "break" or "continue" would then
+        // stay within the shared block, so only "return" and "goto" count.
         boolean everyJumpCounts = headDepth == sharedBlockDepth;
         // Look at the branch's body, and there only at the jumps that no further branch encloses.
         return units.subList(headIndex + 1, units.size()).stream()

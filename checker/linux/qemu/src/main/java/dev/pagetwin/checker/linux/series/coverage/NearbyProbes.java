@@ -8,8 +8,8 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * Finds nearby code whose execution can stand in for a changed line that is not in the binary. {@link SourceHunks} uses
- * it in two cases:
+ * Finds nearby code that can stand in for a changed line which has no instructions in the kernel. The result is a
+ * {@link Probe}, a set of instructions: coverage then asks whether one of them ran. There are two cases:
  *
  * <ul>
  *   <li>{@link #probeOfFoldedLine}: the compiler has merged the line into other code. In {@code if (err) return;}, the
@@ -17,8 +17,8 @@ import java.util.stream.IntStream;
  *   <li>{@link #probeOfCodeAround}: the series has deleted the line. A remaining statement of the same block stands in.
  * </ul>
  *
- * <p>An {@code index} is a position in the file's list of {@link Unit}s, and a unit's depth is the number of blocks
- * around it.
+ * <p>A file is read as a list of {@link Unit}s: statements, labels, braces, and the heads of branches and loops ({@code
+ * CONTROL}). An {@code index} is a position in that list. A unit's depth is the number of blocks around it.
  */
 final class NearbyProbes {
     private final Probes probes;
@@ -53,24 +53,30 @@ final class NearbyProbes {
     /**
      * Walks back from the unit at an index to the condition that guards it, and returns that condition's instructions.
      * Gives up with {@link Probe#OPTIMISED_AWAY} if other code or a label lies between them.
+     *
+     * @param line the unit's line. A condition is of no use if an {@code #if} could leave out this line but not the
+     *     condition.
      */
     private Probe guardingCondition(SourceFile file, int index, int line) {
         List<Unit> units = file.units();
         Unit target = units.get(index);
         // If the unit is in an "else" branch, the walk first meets that "else". From there on, the walk skips the
         // bodies of the earlier branches, until it reaches the "if".
-        boolean hasLeftElseBranch = false;
+        boolean hasPassedElse = false;
         for (int i = index - 1; i >= 0; i--) {
             Unit unit = units.get(i);
             Probe probe = code.standInCode(file, unit, line);
-            if (hasLeftElseBranch && unit.depth() >= target.depth()) {
+            boolean isInEarlierBranch = hasPassedElse && unit.depth() >= target.depth();
+            if (isInEarlierBranch) {
                 continue;
             }
             if (unit.is(Kind.CONTROL) && !unit.words().contains("else")) {
                 return isRemovedCondition(file, i, probe, line) ? Probe.OPTIMISED_AWAY : probe;
             }
-            // Any other head of a branch has returned above, so a CONTROL unit here is an "else" or "else if".
-            hasLeftElseBranch |= unit.is(Kind.CONTROL) && unit.depth() < target.depth();
+            // A CONTROL unit that gets here is an "else" or "else if".
+            if (unit.is(Kind.CONTROL) && unit.depth() < target.depth()) {
+                hasPassedElse = true;
+            }
             if (probe.hasInstructions() || unit.is(Kind.LABEL, Kind.SIGNATURE)) {
                 break;
             }
@@ -80,8 +86,8 @@ final class NearbyProbes {
 
     /**
      * Whether the compiler has removed the condition at an index, as it does if the condition is constant. The line
-     * table then gives the condition only instructions of the statements after it, which prove nothing about the
-     * condition.
+     * table may still list instructions for a removed condition. But each of them also belongs to a later line of the
+     * function, and so proves nothing about the condition.
      *
      * @param probe the instructions that the line table gives the condition
      * @param line the line that the condition guards
@@ -92,14 +98,13 @@ final class NearbyProbes {
                 .mapToInt(Unit::last)
                 .max()
                 .orElse(line);
-        return code.probeOfLines(file.path(), lineAfterCondition, endOfFunction)
-                .instructions()
-                .containsAll(probe.instructions());
+        Probe laterLines = code.probeOfLines(file.path(), lineAfterCondition, endOfFunction);
+        return laterLines.instructions().containsAll(probe.instructions());
     }
 
     /**
-     * Returns the probe for the place just before a line, which is the code next to that place. The main use is for
-     * code that the patch has deleted there.
+     * Returns the probe for code that the patch has deleted just before a line. The remaining code next to the deletion
+     * stands in. A goto label on the line is measured in the same way.
      */
     Probe probeOfCodeAround(SourceFile file, int line) {
         if (code.isLeftOut(file, line)) {
@@ -113,7 +118,7 @@ final class NearbyProbes {
             }
             if (unit.depth() > 0) {
                 // The deletion was inside a block.
-                int start = headOfEmptiedBranch(file.units(), i);
+                int start = startOfNeighbourSearch(file.units(), i);
                 return new NeighbourSearch(probes, code, file, line, /* isForDeletedCode= */ true).startingAt(start);
             }
             if (unit.is(Kind.SIGNATURE)) {
@@ -128,9 +133,10 @@ final class NearbyProbes {
      * Returns the unit at which the search for the neighbour of a deletion starts. If the deletion leaves a branch
      * empty, the compiler removes the branch and its condition, so the search must start outside that branch.
      *
-     * @return the index of that condition if the unit at {@code index} is in an empty branch; otherwise {@code index}
+     * @param index the first unit after the deletion
+     * @return the index of the branch's condition if that unit is in an empty branch; otherwise {@code index}
      */
-    private static int headOfEmptiedBranch(List<Unit> units, int index) {
+    private static int startOfNeighbourSearch(List<Unit> units, int index) {
         int depth = units.get(index).depth();
         Predicate<Unit> isFiller = unit -> unit.doesNothing() || unit.is(Kind.OPEN, Kind.CLOSE);
         // Walk back over braces and empty statements. If the block has nothing else, this ends at its condition.

@@ -6,13 +6,17 @@ import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
 import java.util.List;
 
 /**
- * Finds the nearest compiled statement in the block of a line that has no instructions, so that this statement can
- * stand in for the line. The search stops at a label and at the bounds of the block, since code beyond them can run
- * although the line does not.
+ * Finds a neighbouring statement for a line of the kernel that has no instructions of its own. For coverage, the line
+ * counts as run if that neighbour has run. The result is a {@link Probe}: the neighbour's instructions, or {@link
+ * Probe#OPTIMISED_AWAY} if there is no neighbour.
+ *
+ * <p>The search goes through the file's {@link Unit}s, such as statements, labels and braces: first forwards, and then
+ * backwards. It stops at a label and at the bounds of the block, since code beyond them can run although the line does
+ * not. A unit's depth is the number of blocks around it.
  *
  * @param line the line for which the neighbour will stand in
- * @param isForDeletedCode whether the series has deleted code just before {@code line}, and the neighbour is to stand
- *     in for that code
+ * @param isForDeletedCode true if the neighbour is to stand in for code that a patch has deleted just before {@code
+ *     line}, rather than for the line itself
  */
 record NeighbourSearch(Probes probes, CompiledCode code, SourceFile file, int line, boolean isForDeletedCode) {
     /** Returns the instructions of the neighbour. The search starts at an index of {@code file.units()}. */
@@ -30,6 +34,7 @@ record NeighbourSearch(Probes probes, CompiledCode code, SourceFile file, int li
             if (endsNeighbourSearch(unit, depth) || closesBlock) {
                 break;
             }
+            // The probe is empty if the unit is no code, or if an #if could keep the unit and leave out the line.
             Probe probe = code.standInCode(file, unit, line);
             if (probe.hasInstructions()) {
                 return probe;
@@ -47,7 +52,8 @@ record NeighbourSearch(Probes probes, CompiledCode code, SourceFile file, int li
             if (unit.is(Kind.SIGNATURE) && code.isCompiledWhenever(file, unit, line)) {
                 return probes.probeOfFunction(file, file.functionAroundUnit(i));
             }
-            // An earlier jump, such as a return, does not lead to the line, and so proves nothing about it.
+            // An earlier jump, such as a return, does not lead to the line, and so proves nothing about it. For deleted
+            // code, such a jump is accepted as the neighbour.
             boolean isJumpAway = !isForDeletedCode && unit.jumps();
             if (endsNeighbourSearch(unit, depth) || isJumpAway) {
                 break;
@@ -60,11 +66,9 @@ record NeighbourSearch(Probes probes, CompiledCode code, SourceFile file, int li
         return Probe.OPTIMISED_AWAY;
     }
 
-    /**
-     * Whether the search for a neighbour must stop at a unit: a label, a function's signature, or a unit outside the
-     * block at this depth.
-     */
+    /** Whether the search must stop at a unit: a label, a function's signature, or a unit of an enclosing block. */
     private static boolean endsNeighbourSearch(Unit unit, int depth) {
+        // A unit at depth 0 is in no block at all.
         boolean isInOuterBlock = unit.depth() > 0 && unit.depth() < depth;
         return unit.is(Kind.LABEL, Kind.SIGNATURE) || isInOuterBlock;
     }

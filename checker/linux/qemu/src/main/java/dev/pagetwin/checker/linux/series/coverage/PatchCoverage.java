@@ -22,11 +22,12 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Measures which changed lines of a patch series ran in the patched kernel. A check uses it in three steps:
+ * Measures which changed lines of a patch series ran in the patched kernel. {@code pagetwin linux check} uses it in
+ * three steps:
  *
  * <ol>
  *   <li>{@link #of} gives each changed line a {@link Probe}: the instructions whose execution shows that the line ran.
- *   <li>The search for tests aims at those instructions; see {@link #changedInstructions}.
+ *   <li>pagetwin searches for test programs that run those instructions; see {@link #changedInstructions}.
  *   <li>{@link #measure} takes the instructions that ran, and reports the status of each line. It also explains the
  *       lines that did not run, and exempts those that no test can reach.
  * </ol>
@@ -47,12 +48,9 @@ public final class PatchCoverage {
     private final LineTable table;
     private final CompiledCode compiledCode;
     private final Probes probes;
-    /** The run-time settings that the series adds, such as sysctls. */
+    /** The <em>knobs</em> are the run-time settings that the series adds, such as sysctls. */
     private final List<Knob> knobs;
-    /**
-     * The names of the settings that the test run makes: the sysfs files and the like that it writes, and its kernel
-     * parameters.
-     */
+    /** What the test run sets: the files that it writes in sysfs and the like, and its kernel parameters. */
     private final List<String> settings;
     /** See {@link #changesCode()}. */
     private boolean changesCode;
@@ -120,16 +118,16 @@ public final class PatchCoverage {
     }
 
     /**
-     * Returns advice on other page table layouts. If changed lines depend on a layout that this kernel does not use,
-     * the advice names the first of these lines, and the config option that selects the layout.
+     * Returns advice for changed lines that depend on another page table layout than this kernel's. The advice names
+     * the first such line, and the config option that selects its layout.
      */
     public List<String> pageTableLayoutAdvice() {
         return new LayoutAdvice(tree, hunks).notes();
     }
 
     /**
-     * Returns the instructions that the search should try to reach. Changes to a Makefile are left out, since their
-     * probes are whole files.
+     * Returns the instructions that the test programs should try to reach. Changes to a Makefile are left out, since
+     * their probes are whole files.
      */
     public BitSet changedInstructions() {
         BitSet changedCode = new BitSet();
@@ -147,11 +145,11 @@ public final class PatchCoverage {
      */
     private Probe searchTarget(HunkProbes hunk) {
         Probe probeOfAllLines = hunk.probeOfAllLines();
-        boolean isOptimisedAway = probeOfAllLines.equals(Probe.OPTIMISED_AWAY);
-        return isOptimisedAway
-                ? probes.probeOfFunctionAt(
-                        tree.patchedFile(hunk.path()), hunk.hunk().newFirst())
-                : probeOfAllLines;
+        if (!probeOfAllLines.equals(Probe.OPTIMISED_AWAY)) {
+            return probeOfAllLines;
+        }
+        int firstLine = hunk.hunk().newFirst();
+        return probes.probeOfFunctionAt(tree.patchedFile(hunk.path()), firstLine);
     }
 
     /**
@@ -184,8 +182,8 @@ public final class PatchCoverage {
     }
 
     /**
-     * The status of each line, given the instructions that ran. Faster than {@link #measure}, since it explains
-     * nothing.
+     * Returns the status of each line, given the instructions that ran. Faster than {@link #measure}, since it neither
+     * explains nor exempts the lines that did not run.
      */
     public CoverageReport measureLinesOnly(BitSet executed) {
         List<HunkCoverage> measured = new ArrayList<>();
@@ -202,7 +200,8 @@ public final class PatchCoverage {
     private ChangedLine measureLine(String path, ProbedLine probed, BitSet executed) {
         String function =
                 tree.functionAt(path, probed.line()).map(SourceFunction::name).orElse("");
-        // The probe of a folded line is nearby code, which shows only that the line may have run.
+        // A line is folded if the compiler has merged it into nearby code. Its probe is then that code, which shows
+        // only that the line may have run.
         Status ifReached = probed.folded() ? Status.FOLDED : Status.RAN;
         ChangedLine line = new ChangedLine(path, probed.line(), function, ifReached, Reason.NONE, /* deleted= */ false);
         if (!probed.probe().hasInstructions()) {
@@ -230,7 +229,7 @@ public final class PatchCoverage {
         List<HunkCoverage> measured = new ArrayList<>();
         for (HunkCoverage hunk : measureLinesOnly(executed).hunks()) {
             // In "knob && f()", f() shares the instructions of the condition, and so seems to have run even if the knob
-            // is off. Lines behind an unset knob are therefore marked as not run.
+            // is off. So a line that depends on an unset knob is marked as not run.
             HunkCoverage corrected = hunk.mapLines(line -> gapFinder.isBehindKnob(line) ? line.neverRan() : line);
             measured.add(corrected.mapLines(exemptions::exemptIfUnreachable));
         }
@@ -243,9 +242,9 @@ public final class PatchCoverage {
     }
 
     /**
-     * Whether the test run counts as using a setting, such as a sysfs file or a sysctl. The code behind an unused
-     * setting is exempt. A writable knob that the series adds always counts as used: the user could set it, so its code
-     * must be tested.
+     * Whether the test run counts as using a setting, such as a sysfs file or a sysctl. Code that only an unused
+     * setting can reach is exempt. A writable knob always counts as used: the series adds it and the user could set it,
+     * so its code must be tested.
      */
     private boolean isUsedByRun(KnobDeclaration setting) {
         List<String> writableKnobs =
@@ -254,8 +253,8 @@ public final class PatchCoverage {
     }
 
     /**
-     * Whether the patched source still has the function that contained a line of the unpatched source. An assembly file
-     * has no C functions, so its lines always give true. Any other line outside a function gives false.
+     * Given a line of the unpatched source, tells whether its function still exists in the patched source. For a line
+     * outside any function, the result is true in an assembly file and false elsewhere.
      */
     boolean hasFunctionOf(ChangedLine line) {
         if (line.function().isEmpty()) {

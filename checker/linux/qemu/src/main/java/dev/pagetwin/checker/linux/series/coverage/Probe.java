@@ -8,7 +8,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The evidence for a piece of source: the piece counts as run if any one of these instructions has run.
+ * The instructions that show whether a piece of kernel source has run, such as a changed line. For coverage, the source
+ * counts as run if any one of these instructions has run.
  *
  * @param instructions the instructions, numbered as in the {@link LineTable}
  * @param whyNoInstructions why there are no instructions; {@link Reason#NONE} if there are some, or if the source is
@@ -21,30 +22,31 @@ record Probe(Set<Integer> instructions, Reason whyNoInstructions) {
     static final Probe FILE_NOT_BUILT = withoutInstructions(Reason.of(Reason.Kind.FILE, List.of()));
     /** The compiler saw the source, but left no instruction for it. */
     static final Probe OPTIMISED_AWAY = withoutInstructions(Reason.of(Reason.Kind.OPTIMISED, List.of()));
-    /** The name has several definitions under {@code #if}s, and it is unknown which was compiled. */
+    /** The source defines a name that has other definitions under {@code #if}s. It is unknown which was compiled. */
     static final Probe AMBIGUOUS_DEFINITION = withoutInstructions(Reason.of(Reason.Kind.AMBIGUOUS, List.of()));
 
     static Probe of(Set<Integer> instructions) {
         return new Probe(instructions, Reason.NONE);
     }
 
-    static Probe withoutInstructions(Reason missing) {
-        return new Probe(Set.of(), missing);
+    static Probe withoutInstructions(Reason whyNoInstructions) {
+        return new Probe(Set.of(), whyNoInstructions);
     }
 
     /**
-     * Returns the union of probes. If none has an instruction, returns the first that is not {@link #NOTHING_TO_RUN}.
+     * Returns a probe with the instructions of all these probes. If they have no instructions, returns the first probe
+     * that gives a reason for that, or else {@link #NOTHING_TO_RUN}.
      */
     static Probe union(Stream<Probe> probes) {
         Set<Integer> instructions = new HashSet<>();
-        Probe first = NOTHING_TO_RUN;
+        Probe fallback = NOTHING_TO_RUN;
         for (Probe probe : probes.toList()) {
             instructions.addAll(probe.instructions);
-            if (first.equals(NOTHING_TO_RUN)) {
-                first = probe;
+            if (fallback.equals(NOTHING_TO_RUN)) {
+                fallback = probe;
             }
         }
-        return instructions.isEmpty() ? first : of(instructions);
+        return instructions.isEmpty() ? fallback : of(instructions);
     }
 
     void addInstructionsTo(BitSet code) {

@@ -85,13 +85,17 @@ final class Probes {
         if (unit.is(Kind.SIGNATURE)) {
             return probeOfFunction(file, enclosingFunction);
         }
-        // A label or a bare "else" runs when the unit after it does.
-        boolean introducesNext = unit.is(Kind.LABEL) || unit.words().equals(List.of("else"));
-        int start = introducesNext && index + 1 < file.units().size() ? index + 1 : index;
+        // For any other unit, a neighbouring statement stands in. A label or a bare "else" runs when the unit after it
+        // does, so the search starts at that unit.
+        boolean isLabelOrElse = unit.is(Kind.LABEL) || unit.words().equals(List.of("else"));
+        int start = isLabelOrElse && index + 1 < file.units().size() ? index + 1 : index;
         return new NeighbourSearch(this, code, file, unit.first(), /* isForDeletedCode= */ false).startingAt(start);
     }
 
-    /** Returns the probe for {@code #if}, {@code #else} or the like: the code of the arms that it opens or closes. */
+    /**
+     * Returns the probe for a directive such as {@code #if} or {@code #else}: the code of the arms that it opens or
+     * closes. An arm is the text between two such directives.
+     */
     private Probe probeOfDirective(SourceFile file, Unit unit) {
         return Probe.union(code.conditionals(file).arms().stream()
                 .filter(arm -> arm.first() == unit.first() || arm.last() == unit.first())
@@ -108,7 +112,8 @@ final class Probes {
 
     /**
      * Returns the instructions of a function, given as its units. A function of at most one statement may have been
-     * inlined without a trace; the code that calls it then stands in.
+     * inlined so that no instruction is listed for its lines. The code that calls it then stands in, unless {@code
+     * #if}s make it unclear which definition of the function was compiled.
      */
     Probe probeOfFunction(SourceFile file, List<Unit> function) {
         if (function.isEmpty()) {

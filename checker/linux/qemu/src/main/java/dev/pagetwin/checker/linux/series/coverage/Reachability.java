@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 
 /**
  * Finds changed kernel code that no test can run. {@link PatchCoverage} exempts that code from the required coverage.
- * The <em>guest</em> is the virtual machine of the tests, and the <em>executor</em> is the program in it that makes all
- * calls. {@link ExecutorSource} knows which system calls the executor makes, and which files it opens.
+ * The tests run in a virtual machine, the <em>guest</em>. They make only certain system calls and open only certain
+ * files, which {@link ExecutorSource} knows.
  *
  * <p>A {@link CallerSearch} follows each chain of callers. The code is unreachable if every chain has a dead end:
  *
@@ -36,7 +36,7 @@ final class Reachability {
     private final CompiledCode compiledCode;
     /** The instructions that have run, numbered as in the {@link LineTable}. */
     private final BitSet executed;
-    /** Tells whether the settings of the test run use a file or a kernel parameter. */
+    /** Tells whether the test run sets a sysfs file, a sysctl, a kernel parameter or the like. */
     private final Predicate<KnobDeclaration> isUsedByRun;
     /** The cached answers for functions, by their first lines. */
     private final Map<SourceLine, Optional<Reason>> reasonByFunction = new HashMap<>();
@@ -78,8 +78,9 @@ final class Reachability {
     }
 
     /**
-     * Whether a unit uses a name, and does not merely declare, define or test it with {@code #if}. In a declaration,
-     * only a name after a parenthesis is a use, as in {@code module_init(name)}.
+     * Whether a piece of source, such as a statement, uses a name. Defining the name, declaring it and testing it with
+     * {@code #if} do not count. In a declaration, the name counts only if it comes after a parenthesis, as in
+     * {@code module_init(name)}.
      */
     static boolean usesName(Unit unit, String name) {
         int position = unit.words().indexOf(name);

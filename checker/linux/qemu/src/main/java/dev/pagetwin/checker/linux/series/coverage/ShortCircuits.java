@@ -14,15 +14,18 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Finds the lines that short-circuit evaluation may have skipped, for {@link GapFinder}. In {@code if (enabled &&
- * f())}, the line table cannot show whether {@code f()} ran, because both operands belong to one statement.
+ * Finds the lines of the kernel that short-circuit evaluation may have skipped. In {@code if (enabled && f())}, the
+ * line table cannot show whether {@code f()} ran, because both operands belong to one statement. Coverage would thus
+ * count the line of {@code f()} as run even if {@code enabled} was always false.
+ *
+ * <p>A {@link Unit} is a piece of source, such as a statement or the head of a branch ({@code CONTROL}).
  */
 record ShortCircuits(PatchedTree tree, ExecutedSource executed) {
     /**
-     * Returns the statement that contains a line, if the statement ran and may have skipped the operands on that line
-     * after testing one of the names.
+     * Returns the condition that may have skipped a line, or empty if there is none. Such a condition ran, tests one of
+     * the names, and has a later operand on that line.
      *
-     * @param names the variables and functions of interest, such as {@code enabled}
+     * @param names the variables and functions whose test may cut the condition short, such as {@code enabled}
      */
     Optional<Condition> conditionThatMaySkip(SourceFunction function, int line, Set<String> names) {
         List<Unit> units = function.units();
@@ -42,8 +45,8 @@ record ShortCircuits(PatchedTree tree, ExecutedSource executed) {
     }
 
     /**
-     * Returns the first line of a unit whose operands may be skipped after a test of one of the names, if there is such
-     * a line. For the name {@code enabled} and the unit {@code if (enabled && f())}, this is the line of {@code f}.
+     * Returns the first line of a unit that may be skipped after a test of one of the names. For the name {@code
+     * enabled} and the unit {@code if (enabled && f())}, this is the line of {@code f}. Empty if there is no such line.
      */
     private OptionalInt firstSkippableLine(SourceFunction function, Unit unit, Set<String> names) {
         if (Collections.disjoint(names, unit.names())) {
@@ -69,13 +72,15 @@ record ShortCircuits(PatchedTree tree, ExecutedSource executed) {
      * has no {@code ||} or {@code ?}, and its body ran.
      */
     private boolean allOperandsRan(SourceFunction function, int index) {
-        Unit control = function.units().get(index);
-        if (!control.is(Kind.CONTROL) || !Collections.disjoint(control.words(), List.of("||", "?"))) {
+        Unit head = function.units().get(index);
+        boolean hasOrOrTernary = head.words().contains("||") || head.words().contains("?");
+        if (!head.is(Kind.CONTROL) || hasOrOrTernary) {
             return false;
         }
-        Stream<Unit> body = function.units().stream().skip(index + 1).takeWhile(unit -> unit.depth() > control.depth());
+        // The body is the following units that are nested more deeply than the head.
+        Stream<Unit> body = function.units().stream().skip(index + 1).takeWhile(unit -> unit.depth() > head.depth());
         // A statement on the same line as the condition proves nothing, since the two share that line's instructions.
         return body.anyMatch(unit ->
-                unit.first() > control.last() && executed.anyLineRan(function.path(), unit.first(), unit.last()));
+                unit.first() > head.last() && executed.anyLineRan(function.path(), unit.first(), unit.last()));
     }
 }

@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Decides which lines of a changed C or assembly file count for coverage, and gives each its {@link Probe}: the
- * instructions that show that it ran.
+ * Decides which lines count for the coverage of a patch series, in one changed C or assembly file. Each line that
+ * counts gets a {@link Probe}: the instructions that show that it ran.
  *
  * <ul>
  *   <li>A hunk does not count if it changes only comments, layout or the name of a static function, or if it only adds
@@ -26,13 +26,14 @@ import java.util.stream.IntStream;
  *   <li>A hunk that only deletes code counts as one line, whose probe is the remaining code around the deletion.
  * </ul>
  *
- * <p>A line is <em>folded</em> if the compiler has merged it into nearby code, so that it has no instruction of its
- * own.
+ * <p>The file is read as {@link Unit}s, such as statements and definitions. A unit is <em>structural</em> if it has no
+ * code of its own, like a brace, a label or a declaration. A line is <em>folded</em> if the compiler has merged it into
+ * nearby code, so that it has no instruction of its own.
  */
 final class SourceHunks {
     /**
-     * Identifies a macro or table, so that all its lines together count as one line. An {@code #if} may leave some of
-     * its lines out of the kernel. These lines count separately, once for each kind of reason.
+     * Added lines of a macro or table that have the same key count as one line. Usually that is the whole definition.
+     * But if an {@code #if} leaves out some of its lines, those get another key, and count as a further line.
      *
      * @param firstLine where the definition begins
      * @param whyNoInstructions why the line has no instructions, if it has none
@@ -105,8 +106,8 @@ final class SourceHunks {
     }
 
     /**
-     * Whether a hunk only prepares for another hunk in the same function. This hunk must have nothing but braces,
-     * labels or declarations, and the other hunk must change real code.
+     * Whether a hunk only prepares for another hunk in the same function. That is so if this hunk is structural, and
+     * the other hunk changes real code.
      */
     private boolean onlySupportsOtherHunk(Series.Hunk hunk) {
         SourceFunction function = after.functionAt(hunk.newFirst()).orElse(null);
@@ -122,7 +123,7 @@ final class SourceHunks {
         return false;
     }
 
-    /** Whether both sides of a hunk have only braces, labels, directives and declarations. */
+    /** Whether all the lines that a hunk deletes and adds are structural. */
     private boolean isStructural(Series.Hunk hunk) {
         return before.hasOnlyStructuralUnits(hunk.oldFirst(), hunk.oldLast())
                 && after.hasOnlyStructuralUnits(hunk.newFirst(), hunk.newLast());
@@ -143,6 +144,7 @@ final class SourceHunks {
         // No added line counts, so the hunk is treated as a deletion.
         DeletionProbes deletions = new DeletionProbes(before, after, probes);
         Probe probe = fileIsBuilt ? deletions.probeOf(hunk) : Probe.FILE_NOT_BUILT;
+        // The probe is chosen for the line after the deletion, but the report may name the line before it.
         ProbedLine standIn = probedLine(hunk.newFirst(), probe);
         return HunkProbes.ofDeletion(
                 change, hunk, new ProbedLine(deletions.reportedLine(hunk), standIn.probe(), standIn.folded()));
@@ -156,8 +158,8 @@ final class SourceHunks {
     }
 
     /**
-     * Returns the added lines that count. A definition of several lines counts once. Lines that have only braces,
-     * labels or declarations would inflate the count, so they count only in a hunk that adds nothing else.
+     * Returns the added lines that count. A definition of several lines counts once. Structural lines would inflate the
+     * count, so they count only in a hunk that adds nothing else.
      */
     private List<ProbedLine> addedLines(Series.Hunk hunk) {
         List<ProbedLine> codeLines = new ArrayList<>();
@@ -208,15 +210,16 @@ final class SourceHunks {
     }
 
     /**
-     * Pairs a line with its probe. If the compiler left no instruction for the line, the condition that guards the line
-     * may be used as the probe instead. The line is then marked as folded.
+     * Pairs a line with its probe. If the compiler left no instruction for the line, nearby code may become the probe
+     * instead, such as the condition that guards the line. The line is then marked as folded.
      */
     private ProbedLine probedLine(int line, Probe probe) {
-        Probe condition = probe.equals(Probe.OPTIMISED_AWAY)
-                ? probes.nearby().probeOfFoldedLine(after, line)
-                : Probe.NOTHING_TO_RUN;
-        return condition.hasInstructions()
-                ? new ProbedLine(line, condition, /* folded= */ true)
-                : new ProbedLine(line, probe, /* folded= */ false);
+        if (probe.equals(Probe.OPTIMISED_AWAY)) {
+            Probe nearbyCode = probes.nearby().probeOfFoldedLine(after, line);
+            if (nearbyCode.hasInstructions()) {
+                return new ProbedLine(line, nearbyCode, /* folded= */ true);
+            }
+        }
+        return new ProbedLine(line, probe, /* folded= */ false);
     }
 }

@@ -23,21 +23,28 @@ import java.util.stream.Collectors;
  * Adds source lines to the stack traces in a kernel's reports, for the user to read. For example, the frame {@code
  * unuse_pte+0x1c/0x2a0} becomes {@code unuse_pte+0x1c/0x2a0 mm/swapfile.c:2010}.
  *
- * <p>The class also looks up the source of instructions that were traced in the guest. These are given by their
- * numbers, which {@link Trace#instruction} computes from their addresses.
+ * <p>The class also looks up the source of instructions that ran in a test. Such an instruction is given as a number,
+ * which {@link Trace#instruction} computes from its address.
+ *
+ * <p>The <em>inline chain</em> of an address is a list of source positions. It starts in the innermost inlined
+ * function, and ends in the real function that contains the address.
  */
 public final class Stacks {
     /**
      * A line with a stack frame, such as {@code [ 1.5] pc : unuse_pte+0x1c/0x2a0 (P)}.
      *
-     * <p>The group {@code prefix} is {@code [ 1.5] pc : }, which is a timestamp and the name of a register. The group
-     * {@code frame} is {@code SYMBOL+OFFSET/SIZE}. A marker such as {@code (P)} may follow. Only the symbol and the
-     * offset are required.
+     * <p>The group {@code prefix} is {@code [ 1.5] pc : }. It has a timestamp and the name of a register, and both are
+     * optional. The group {@code frame} is {@code SYMBOL+OFFSET/SIZE}, where the size is optional. A marker such as
+     * {@code (P)} may follow.
      */
-    private static final Pattern FRAME = Pattern.compile("(?m)^(?<prefix>(?:\\[[^]\n]*])? *(?:(?<register>pc|lr) : )?)"
-            + "(?<frame>(?<symbol>[A-Za-z_][\\w.]*)\\+0x(?<offset>\\p{XDigit}{1,8})"
-            + "(?:/0x(?<size>\\p{XDigit}{1,8}))?)(?: \\(\\w+\\))?$");
-    /** The program counter in a register dump. The group is its frame. */
+    private static final Pattern FRAME = Pattern.compile("(?m)^(?<prefix>"
+            + "(?:\\[[^]\n]*])? *" // [ 1.5]
+            + "(?:(?<register>pc|lr) : )?)" // pc :
+            + "(?<frame>(?<symbol>[A-Za-z_][\\w.]*)" // unuse_pte
+            + "\\+0x(?<offset>\\p{XDigit}{1,8})" // +0x1c
+            + "(?:/0x(?<size>\\p{XDigit}{1,8}))?)" // /0x2a0
+            + "(?: \\(\\w+\\))?$"); // (P)
+    /** The program counter in a register dump. The group captures its value, such as {@code unuse_pte+0x1c/0x2a0}. */
     private static final Pattern PROGRAM_COUNTER = Pattern.compile("pc : (\\S+)");
     /** The C files of memory management and of file systems. */
     private static final Pattern MM_FILE = Pattern.compile("(mm/|fs/|kernel/fork|arch/arm64/(mm/|kernel/mte)).*\\.c");
@@ -178,7 +185,7 @@ public final class Stacks {
         return new ConditionalBranches(build, symbols, addr2Line);
     }
 
-    /** Returns the line in the function that owns an address, outside all inlined functions. */
+    /** Returns the line in the real function, outside all inlined functions. */
     private static SourceLine outermostLine(List<InlinePosition> chain) {
         return chain.get(chain.size() - 1).line();
     }
