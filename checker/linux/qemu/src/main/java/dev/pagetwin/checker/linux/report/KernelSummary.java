@@ -33,19 +33,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link #report} finally turns it into a {@link KernelReport}. It holds:
  *
  * <ul>
- *   <li>test results, which alone decide the verdict;
- *   <li><em>notes</em>, which are sentences under a {@link Topic}, mostly on what was tested and what was not. Classes
- *       such as {@link CoverageNotes} word them;
- *   <li><em>caveats</em>, which are short remarks in the verdict's own line;
+ *   <li>test results, which alone decide the run's verdict, such as PASS or FAIL;
+ *   <li><em>notes</em>: sentences under a {@link Topic}, mostly on what was tested and what was not;
+ *   <li><em>caveats</em>: short remarks on the same line as the verdict;
  *   <li>counters of the checks that were made;
  *   <li><em>behaviour changes</em>: differences from the unpatched kernel that the specification allows.
  * </ul>
+ *
+ * <p>The report has two forms: a brief form for the terminal, and a complete form with every note.
  */
 public final class KernelSummary {
     private final List<TestResult> tests = new ArrayList<>();
     private final List<Note> notes = new ArrayList<>();
 
-    /** The errors that the executor, our program in the guest, had in the first boot. They are reported only once. */
+    /** The errors that the executor (our program in the guest) had in the first boot. Repeats are not reported. */
     private final Set<String> bootErrors = new HashSet<>();
 
     private final List<String> caveats = new ArrayList<>();
@@ -53,7 +54,10 @@ public final class KernelSummary {
     /** The counters of all searches and tests. */
     private final Statistics counters = new Statistics();
 
-    /** The names and signatures of the behaviour changes reported so far, also by further searches. */
+    /**
+     * The names and signatures (identifying texts) of the behaviour changes reported so far. This set is shared with
+     * the summaries that {@link #forFurtherSearch} returns.
+     */
     private Set<String> reportedChanges = new HashSet<>();
 
     /**
@@ -68,7 +72,7 @@ public final class KernelSummary {
     /** Which changed lines have run; null until the coverage is known. */
     private @Nullable CoverageReport coverage;
 
-    /** Takes the tables of litmus tests if several kernels are compared; otherwise null. */
+    /** If several kernels are compared, receives the table of outcomes of each litmus test; otherwise null. */
     private @Nullable Consumer<OutcomeTable<Sweep>> tableConsumer;
 
     /** The number of counterexamples that this kernel cannot replay. */
@@ -85,7 +89,7 @@ public final class KernelSummary {
         tests.add(test);
     }
 
-    /** Adds a result for something that the run has observed. {@link VerdictTable} decides its verdict. */
+    /** Adds a test result for something that the run has observed. {@link VerdictTable} decides whether it passes. */
     public void add(Evidence evidence) {
         add(VerdictTable.judge(evidence));
     }
@@ -102,12 +106,15 @@ public final class KernelSummary {
         return tests;
     }
 
-    /** Sends the tables of later litmus tests to a comparison of kernels, and not into their own results. */
+    /**
+     * From now on, sends each litmus test's table of outcomes to {@code comparison}, which shows several kernels side
+     * by side. The test's own result then has no table.
+     */
     public void divertTables(Consumer<OutcomeTable<Sweep>> comparison) {
         tableConsumer = comparison;
     }
 
-    /** Whether a litmus test's table is in its own result. */
+    /** Whether the result of a litmus test shows its table of outcomes. True until {@link #divertTables} is called. */
     public boolean showsTables() {
         return tableConsumer == null;
     }
@@ -127,17 +134,17 @@ public final class KernelSummary {
 
     // Notes and caveats.
 
-    /** Adds a line to the terminal's summary and to the complete report. */
+    /** Adds a note to both forms of the report. */
     public void note(Topic topic, String text) {
         notes.add(new Note(topic, text, Relevance.THIS_RUN));
     }
 
-    /** Adds a line that would be there with any patch. The terminal leaves it out if a series passes. */
+    /** Adds a note that does not depend on the patch. The brief form leaves it out if the patch passes. */
     public void backgroundNote(Topic topic, String text) {
         notes.add(new Note(topic, text, Relevance.BACKGROUND));
     }
 
-    /** Adds a line that only the complete report has, and the terminal does not. */
+    /** Adds a note to the complete form only. */
     public void detailNote(Topic topic, String text) {
         notes.add(new Note(topic, text, Relevance.DETAIL));
     }
@@ -244,7 +251,10 @@ public final class KernelSummary {
         }
     }
 
-    /** Records a behaviour change, and returns whether neither its name nor its signature was recorded before. */
+    /**
+     * Records a behaviour change, and returns whether it is new. A change is new if both its name and its signature
+     * are.
+     */
     public boolean recordChangeIfNew(String name, String signature) {
         return reportedChanges.add(name) && reportedChanges.add(signature);
     }
@@ -320,8 +330,8 @@ public final class KernelSummary {
     // The end of the run.
 
     /**
-     * Ends the run: adds the notes that follow from the counters, and excuses the failures whose signatures the file of
-     * {@code --baseline} lists. Call this method only once.
+     * Ends the run, and returns its report. This adds the notes on the counters, and marks the failures that the user's
+     * {@code --baseline} file lists as known. Call this method only once.
      *
      * @param results the {@link #tests}, to which the caller may have added explanations
      * @param passMessage the message for a PASS. If it is empty, the message says how much was tested

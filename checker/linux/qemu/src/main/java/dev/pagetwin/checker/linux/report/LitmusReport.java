@@ -12,33 +12,38 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says how much the runs of a litmus test have really tested. A test can pass just because it asks the wrong question,
- * for example if its racing calls never overlap or never run the patch. These notes let the user see that.
+ * Tells the user how much a litmus test has really tested. A litmus test is a short list of system calls, which runs
+ * once or more for each <em>case</em>, that is, each choice of its parameters. The values that a run observes are its
+ * <em>outcome</em>. A test can pass without testing much, for example if its racing calls never overlap, or never run
+ * the patched code.
  *
  * @param table the outcomes on the kernel under test, and on the base (the kernel without the patch) if there is one
  * @param finished false if a failure or an interrupt has ended the runs early
- * @param coverage null without a series
+ * @param coverage measures which lines of the patch ran; null if no patch is under test
  */
 public record LitmusReport(
         OutcomeTable<Sweep> table,
         boolean finished,
         @Nullable PatchCoverage coverage) {
-    /** Adds to the verdict's line each way in which the runs fell short of what the test asks for. */
+    /** Adds a short remark next to the PASS or FAIL for each way in which the runs tested less than was asked. */
     public void addCaveats(KernelSummary summary) {
         LitmusResults results = table.tested().results();
 
         if (finished && results.neverOverlapped()) {
             summary.addCaveat("the calls of a race never overlapped");
         }
+        // A race is repeated with a preemption at one point after another. The budget may not cover all points.
         if (table.tested().exceedsBudget()) {
             summary.addCaveat("a long race was only sampled");
         }
         if (finished && table.tested().injectsFailures() && results.statistics().get(Counter.INJECTED) == 0) {
             summary.addCaveat("fail-nth injected no failure in a test");
         }
+        // The specification cannot predict the results of an UNCHECKED program.
         if (table.firstProgramOfEachOutcome().stream().anyMatch(program -> program.uses(Arg.UNCHECKED))) {
             summary.addCaveat("some runs were unchecked");
         }
+        // An unknown fact is a value that the test asks to see, but that the kernel does not report.
         if (!table.tested().unknownFacts().isEmpty()) {
             summary.addCaveat("some facts are unknown");
         }
@@ -48,10 +53,10 @@ public record LitmusReport(
     }
 
     /**
-     * Returns the statements below the table of outcomes, on what the runs have reached.
+     * Returns the sentences that are printed below the table of outcomes. They say what was tested and what was not.
      *
-     * @param skipped the statements on cases that this kernel cannot run
-     * @param idleSettings the statements on settings of the test that had no effect
+     * @param skipped sentences on the cases that this kernel cannot run
+     * @param idleSettings sentences on the settings of the test that had no effect
      */
     public List<String> extent(List<String> skipped, List<String> idleSettings) {
         List<String> lines = new ArrayList<>(table.tested().describeRuns());
@@ -60,11 +65,13 @@ public record LitmusReport(
         Sweep base = table.base();
         if (base != null) {
             base.unknownFacts().forEach(text -> lines.add("on the base, " + text));
+            // A result is indirect if it did not come from one ordinary system call. The table does not show that.
             lines.addAll(
                     base.results().indirectResultsThatDifferFrom(table.tested().results()));
         }
         if (base != null && table.countUncomparedCases() > 0) {
             base.results().describeRunsWithoutOutcome().forEach(text -> lines.add("on the base, " + text));
+            // A fixed delay or fail-nth cannot be compared, since the same number hits another place in each build.
             lines.add(Phrases.count(table.countUncomparedCases(), "case")
                     + " not compared with the base: a run has no outcome,"
                     + " a delay or fail-nth is fixed, or what differs depends on the start time");

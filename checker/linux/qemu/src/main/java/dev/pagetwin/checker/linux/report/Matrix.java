@@ -14,20 +14,25 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Makes the data from which {@code matrix.js} draws the tables of a search in the HTML report. A table has a row for
- * each state that the search has visited, and a column for each type of call. A cell shows the result of that
- * <em>transition</em>: the call made in that state. There is a table for each backing and folio size.
+ * Makes the data from which {@code matrix.js} draws the tables of a search in the HTML report.
+ *
+ * <p>The search builds a <em>start state</em>, such as a swapped-out folio, and makes system calls that lead to further
+ * states of memory. One call made in one state is a <em>transition</em>. A table has a row for each state and a column
+ * for each type of call, so a cell shows the result of a transition. There is one table for each combination of backing
+ * (such as anonymous or shared memory) and folio size.
  */
 public final class Matrix {
     /**
-     * The marks of a cell, as in {@code matrix.js}. If a state has several calls of one type, their cell shows the mark
-     * that comes last here.
+     * What a cell shows; {@code matrix.js} has the same list. Several calls of one type in one state share a cell,
+     * which then shows whichever of their marks is declared last here.
      */
     private enum Mark {
         /** The transition has not reached the code that the patch changes. */
         MISSED_PATCH,
         PASSED,
+        /** The transition has run changed code, and passed. */
         RAN_PATCH,
+        /** The transition has passed, but behaves differently without the patch. */
         CHANGED,
         FAILED
     }
@@ -46,7 +51,10 @@ public final class Matrix {
 
     private Matrix() {}
 
-    /** Records the difference of each transition that shows a behaviour change. */
+    /**
+     * Fills {@link #differences} for one behaviour change. A change is a group of transitions in which the same
+     * observable, such as a return value, differs from the base.
+     */
     private void addChange(Change change) {
         String observable = change.difference().observable().name();
         for (Transition transition : change.transitions()) {
@@ -65,8 +73,7 @@ public final class Matrix {
     }
 
     /**
-     * Identifies a transition by its start state and all calls ("moves") from there, including the transition's own
-     * call.
+     * Identifies a transition by the state that it leads to, which is described by a start state and a list of calls.
      */
     private static State keyOf(Transition transition) {
         return transition.from().then(transition.move());
@@ -91,7 +98,7 @@ public final class Matrix {
     private StateJson row(State state, List<Transition> transitions) {
         Program program = transitions.get(0).program();
         // A transition's program builds the state, and then makes one more call. Drop that call.
-        List<String> path = program.firstCalls(program.calls().size() - 1)
+        List<String> programLines = program.firstCalls(program.calls().size() - 1)
                 .toString()
                 .lines()
                 .toList();
@@ -101,11 +108,13 @@ public final class Matrix {
             cells.add(mark(transition).ordinal());
             cells.add(textIndex(differences.getOrDefault(keyOf(transition), "")));
         }
-        List<String> stepsAfterStart = path.subList(path.size() - state.moveCount(), path.size());
+        // moveCount() is the number of calls that lead from the start state to this state.
+        List<String> callsAfterStart =
+                programLines.subList(programLines.size() - state.moveCount(), programLines.size());
         return new StateJson(
                 state.start().toString(),
-                String.join("\n", path),
-                stepsAfterStart,
+                String.join("\n", programLines),
+                callsAfterStart,
                 pages.getOrDefault(state, List.of()).stream()
                         .map(Object::toString)
                         .distinct()
@@ -140,7 +149,8 @@ public final class Matrix {
      *
      * @param start the start state from which the state is reached
      * @param program the whole program that builds the state
-     * @param steps the last calls of that program, which lead on from the start state
+     * @param steps the last calls of that program, which lead from the start state to this state
+     * @param pages descriptions of the pages that were observed in this state, without duplicates
      * @param transitions three numbers for each transition: the index of its call's text, the ordinal of its
      *     {@link Mark}, and the index of the text of its difference from the base
      */

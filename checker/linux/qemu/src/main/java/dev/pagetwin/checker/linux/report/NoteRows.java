@@ -10,13 +10,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Lays out the notes of a {@link KernelReport} as text. Each {@link Topic} has a row, with its label at the left:
+ * Lays out the notes (single sentences) of a {@link KernelReport} as text. Each {@link Topic} has a row, with its label
+ * at the left:
  *
  * <pre>
  * kernel    Linux 6.12.1 under QEMU, 4 KB pages
  * skipped   the first note, which is wrapped if it is long
  *           the second note
  * </pre>
+ *
+ * <p>There is a {@linkplain #complete complete} form, and a {@linkplain #brief brief} form for the terminal.
  */
 final class NoteRows {
     /** The columns at the left that are reserved for the topic's label. */
@@ -53,7 +56,12 @@ final class NoteRows {
         return new NoteRows(notes, /* isBrief= */ true);
     }
 
-    /** Returns all rows, in the order of their topics. The row {@code CHANGED} shows {@code changes}, and no notes. */
+    /**
+     * Returns all rows, in the order of their topics.
+     *
+     * @param changes the ways in which the patch has changed the kernel's behaviour. They fill the row {@code CHANGED},
+     *     which has no notes
+     */
     List<String> linesWith(List<TestResult> changes) {
         List<String> lines = new ArrayList<>();
         for (Topic topic : Topic.values()) {
@@ -79,7 +87,7 @@ final class NoteRows {
         if (topic == Topic.FILE) {
             return texts.stream().map(Output::oneLine).toList();
         }
-        // Replacing a single note by "and 1 more" would save nothing. The row of what was tested is never shortened.
+        // A row with just one note too many stays whole, since "and 1 more" would take a line as well.
         boolean isLong = texts.size() > NOTES_SHOWN + 1;
         boolean isShortened = isBrief && isLong && topic != Topic.TESTED;
         int shown = isShortened ? NOTES_SHOWN : texts.size();
@@ -98,7 +106,7 @@ final class NoteRows {
                 .filter(note -> !isBrief || note.isInBriefForm())
                 .map(Note::text)
                 .distinct();
-        // A note of triage may have several lines, and each line counts as a note of its own.
+        // A TRIAGE note has a line for each attempt to reproduce or shrink a failure. Treat each line as a note.
         return (topic == Topic.TRIAGE ? texts.flatMap(String::lines) : texts).toList();
     }
 

@@ -8,23 +8,32 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Lays out the pages of a {@link StateTable} as lines of the table in {@code kernel-cex.mustache}. Pages that are the
- * same on the patched kernel and on its base get one line. Otherwise there is a line for each kernel, with the
- * differences marked.
+ * Prepares the HTML table that shows the state of a failing program's memory pages, for {@code kernel-cex.mustache}.
+ * The table has a column for each group of fields: PTE, folio, swap slot, saved tags and content.
+ *
+ * <p>A range of pages gets one line if it is the same on the patched kernel and on the base (the kernel without the
+ * patch). Otherwise it gets a line for each kernel, with the differences marked.
  */
 final class PageLines {
-    /** {@code pages} is empty in the second line of a pair. */
+    /**
+     * One line of the table.
+     *
+     * @param pages names the range of pages; empty in a "patch" line, since the "base" line above it names the range
+     * @param kernel "base", "patch" or "both"
+     */
     record Line(String pages, String kernel, List<PageCell> cells) {}
 
     /**
      * The cell for one group of fields.
      *
-     * @param number the page frame or swap slot, if the group has one
+     * @param words the values of the fields. A flag that is clear has no word
+     * @param number the page frame in the folio's column, the slot in the swap slot's column, and otherwise empty
      * @param partial whether one of the fields could not be read
-     * @param blank whether all were read, and there is nothing to show
+     * @param blank whether all fields were read, but none has a word to show
      */
     record PageCell(List<MarkedWord> words, String number, boolean partial, boolean blank) {}
 
+    /** The value of a field, and whether it differs on the other kernel. */
     record MarkedWord(String text, boolean differs) {}
 
     private PageLines() {}
@@ -42,14 +51,15 @@ final class PageLines {
         return lines;
     }
 
-    private static List<PageCell> cells(PageReading page, PageReading other) {
+    /** The cells of a page on one kernel. {@code onOtherKernel} only decides which words are marked. */
+    private static List<PageCell> cells(PageReading page, PageReading onOtherKernel) {
         return Stream.of(PageField.Group.values())
-                .map(group -> cell(group, page, other))
+                .map(group -> cell(group, page, onOtherKernel))
                 .toList();
     }
 
-    private static PageCell cell(PageField.Group group, PageReading page, PageReading other) {
-        List<PageField> differences = page.differences(other);
+    private static PageCell cell(PageField.Group group, PageReading page, PageReading onOtherKernel) {
+        List<PageField> differences = page.differences(onOtherKernel);
         List<MarkedWord> words = new ArrayList<>();
         for (PageField field : group.fields()) {
             if (!page.word(field).isEmpty()) {

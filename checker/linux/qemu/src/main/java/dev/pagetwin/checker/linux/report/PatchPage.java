@@ -17,22 +17,23 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The HTML report of a run on a kernel: the verdict, the failures, and the diff of the patch series, in which each
- * changed line says whether it ran. The rest is in collapsed sections.
+ * The HTML report of a run on a kernel. It shows the verdict, the failures, and the diff of the patch series with a
+ * mark on each changed line that says whether it ran. Everything else is in collapsed sections.
  *
- * <p>This record fills a map for the template {@code patch.mustache}, which reads the keys of the map and the
- * components of the private records by name. There, a {@code look} is a CSS class.
+ * <p>{@link #html} fills a map for the template {@code patch.mustache}. The template refers by name to the map's keys
+ * and to the components of the private records below. The name {@code look} always stands for a CSS class.
  *
  * @param patch the title of the series; empty without one
  * @param verdict the last line of the report
  * @param problems the tests that have failed or are inconclusive
- * @param tables the outcomes of litmus tests
- * @param header the few lines that precede the diff
+ * @param tables the tables of outcomes of the user's litmus tests
+ * @param header the few lines that precede the diff, such as the names of the series and the kernel
  * @param changes the behaviour changes: differences from the unpatched kernel that do not fail the run
- * @param coverage has no hunks if there is no series
+ * @param coverage which changed lines ran; it has no hunks if there is no series
  * @param summary the brief text of the report
  * @param complete the complete text of the report
- * @param matrix from {@link Matrix}; null if there was no search
+ * @param matrix the data for the tables of the states and calls that a search has tested, made by {@link Matrix}; null
+ *     if there was no search
  */
 public record PatchPage(
         String patch,
@@ -46,7 +47,11 @@ public record PatchPage(
         List<String> complete,
         @Nullable Record matrix) {
     /**
-     * A test result. {@code page} names its own HTML report and {@code file} its counterexample; either may be empty.
+     * A test result, as the template needs it.
+     *
+     * @param lines the details of the result
+     * @param page the file name of the result's own HTML report, or empty
+     * @param file the file name of its counterexample, or empty
      */
     private record Test(String name, String text, boolean hasLines, List<String> lines, String page, String file) {}
 
@@ -57,11 +62,12 @@ public record PatchPage(
 
     /** A self-contained page. It links to the files that {@link RunReport#writeHtml} puts beside it. */
     public String html() {
-        Record data = matrix;
+        Record matrixData = matrix;
         Map<String, Object> model = new HashMap<>();
         model.put("title", patch.isEmpty() ? verdict : patch + ": " + verdict);
         model.put("patch", patch);
         model.put("verdict", verdict);
+        // The heading is styled like a line that ran if all is well. The class "verdict" marks a problem.
         model.put("look", problems.isEmpty() ? "ran" : "verdict");
         model.put(
                 "problems",
@@ -82,15 +88,15 @@ public record PatchPage(
         model.put("summary", summary);
         model.put("complete", complete);
         model.put("coverage", coverage.hunks().isEmpty() ? "" : coverage.summary());
-        model.put("matrix", data == null ? "" : Templates.jsonForScript(data));
+        model.put("matrix", matrixData == null ? "" : Templates.jsonForScript(matrixData));
         model.put("hunks", coverage.hunks().stream().map(PatchPage::hunkEntry).toList());
         model.put("files", files());
-        return Templates.page(PatchPage.class, "patch", model, data == null ? "" : "matrix.js");
+        return Templates.page(PatchPage.class, "patch", model, matrixData == null ? "" : "matrix.js");
     }
 
     /**
-     * Whether a problem is shown in full. That is so for the first problem, and for each problem that has its own
-     * counterexample file. The other problems are collapsed, since one bug often makes many replayed files fail.
+     * Whether a problem is shown in full: the first problem is, and so is each for which this run has written a
+     * counterexample file. The others are collapsed, since one bug often makes many saved tests fail.
      */
     private boolean isShownInFull(TestResult test) {
         return test.counterexample() != null || test.equals(problems.get(0));

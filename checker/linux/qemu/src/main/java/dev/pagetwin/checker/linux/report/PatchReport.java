@@ -24,14 +24,16 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Explains a failure to the author of a patch series. It adds the first failing patch and the changed code that ran to
- * the test result, and writes a text report that can be sent as a reply to the series, with a C reproducer.
+ * Explains a failure to the author of a patch series. It adds two things to the test result: the first patch with which
+ * the failure occurs, and the changed code that ran. It also writes a C reproducer, and a text report that can be
+ * mailed as a reply to the series.
  */
 public record PatchReport(Series series, RunContext context) {
     private static final int WIDTH = 78;
 
     /**
-     * The changed code that the programs of a failure run. Some failures need earlier programs in the same boot.
+     * The changed code that ran on the way to a failure. Most failures need one test program, but some occur only after
+     * earlier programs have run in the same boot.
      *
      * @param earlier the code that those earlier programs run
      * @param last the code that the failing program runs
@@ -43,7 +45,8 @@ public record PatchReport(Series series, RunContext context) {
      * Explains the failure of a program, and gives the result the location of a changed line. If the result has a
      * counterexample file, the report and the reproducer are written next to that file.
      *
-     * @param pages the pages after each call, with and without the series
+     * @param cex the counterexample: the failure, and the programs that cause it
+     * @param pages the state of the memory pages after each system call, with and without the series
      * @param reproducer the C reproducer, or null
      * @param culprit the first failing patch
      */
@@ -101,7 +104,10 @@ public record PatchReport(Series series, RunContext context) {
         return withAddedDetail(test, blame);
     }
 
-    /** The text of a report: an introduction, the lines on the patch, and the description of the failure. */
+    /**
+     * The text of a report, in three paragraphs: an introduction, {@code blame} (which patch and code are suspected),
+     * and {@code body} (the description of the failure).
+     */
     private String mailText(List<String> blame, List<String> body) {
         return Stream.of(
                         wrap("pagetwin found a failure with " + seriesName()
@@ -129,8 +135,8 @@ public record PatchReport(Series series, RunContext context) {
      *
      * <ol>
      *   <li>A line of the hunk ran.
-     *   <li>The condition around a line of the hunk ran ({@link Status#FOLDED}).
-     *   <li>The hunk has any code.
+     *   <li>The hunk has a line with no instruction of its own, whose enclosing condition ran ({@link Status#FOLDED}).
+     *   <li>The hunk changes any code.
      *   <li>The hunk belongs to the patch that is blamed.
      *   <li>The hunk has the most lines that ran.
      * </ol>
@@ -156,7 +162,7 @@ public record PatchReport(Series series, RunContext context) {
     }
 
     /**
-     * The number of the hunk's first added line that ran. If no added line ran, the line at which the hunk is located.
+     * The number of the hunk's first added line that ran. If no added line ran, the number of the hunk's first line.
      */
     private static int firstLineThatRan(HunkCoverage hunk) {
         return hunk.lines().stream()

@@ -17,7 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Formats the output of a user's C program or a selftest for the report: an excerpt for the terminal, and the complete
- * text for a log file. If a problem may be a security bug of a released kernel, the excerpt is withheld.
+ * text for a log file. If the program may have hit a security bug of a released kernel, the excerpt is left out, since
+ * users publish these reports.
  *
  * @param judgement the program's runs on the kernel under test and on the base (the kernel without the patch), and the
  *     problems found in them
@@ -36,13 +37,16 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
             Pattern.compile("(?i)fail|\\bnot ok\\b|\\berror|bail out|mismatch|\\bwrong\\b");
 
     /**
-     * The exceptions from {@link #FAILURE_WORDS}: a line that starts with "ok" or "pass" (but not a count such as
-     * "pass: 3"), and a count of zero failures, as in "0 failed" or "fail: 0".
+     * Matches the lines that report a success although they contain {@link #FAILURE_WORDS}.
      */
-    private static final Pattern SUCCESS_WORDS =
-            Pattern.compile("(?i)^\\W*(ok|pass(ed)?)\\b(?!: ?\\d)|\\b0 fail|\\bfail\\w*: ?0\\b(?!x)");
+    private static final Pattern SUCCESS_WORDS = Pattern.compile("(?i)"
+            + "^\\W*(ok|pass(ed)?)\\b(?!: ?\\d)" // starts with "ok" or "pass", but is no count such as "pass: 3"
+            + "|\\b0 fail" // "0 failed"
+            + "|\\bfail\\w*: ?0\\b(?!x)"); // "fail: 0", but not "fail: 0x10"
 
+    /** The most lines of the kernel log that {@link #detail} shows. */
     private static final int LOG_LINES_SHOWN = 10;
+
     private static final String QUOTE = "  | ";
     private static final Pattern ADDRESS_BITS = Pattern.compile("CONFIG_ARM64_VA_BITS=(\\d\\d)");
     private static final int USUAL_ADDRESS_BITS = 48;
@@ -108,8 +112,8 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
     }
 
     /**
-     * The output on the base. Empty if it equals the output on the tested kernel. Also empty if the base has failed,
-     * since its output may then reveal a security bug.
+     * The output on the base. Empty if it equals the output on the tested kernel. Also empty if the base kernel had a
+     * failure, since the output may then reveal a security bug.
      */
     private List<String> differingOutputOfBase() {
         Execution onBase = judgement.onBase();
@@ -125,8 +129,8 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
     }
 
     /**
-     * Quotes the last lines of some output. Before them come up to {@value #FAILURE_LINES_SHOWN} earlier lines that
-     * seem to report a failure.
+     * Quotes the last {@value #OUTPUT_LINES_SHOWN} lines of some output. Before this tail come up to
+     * {@value #FAILURE_LINES_SHOWN} earlier lines that seem to report a failure.
      */
     public static List<String> excerpt(String output) {
         return excerpt(printable(output));
@@ -136,7 +140,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
         int tailStart = Math.max(0, output.size() - OUTPUT_LINES_SHOWN);
         List<String> lines = new ArrayList<>();
         int failuresShown = 0;
-        int firstUnshownLine = 0;
+        int afterLastShown = 0;
         for (int i = 0; i < output.size(); i++) {
             if (i < tailStart) {
                 if (failuresShown == FAILURE_LINES_SHOWN || !tellsOfFailure(output.get(i))) {
@@ -144,12 +148,13 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
                 }
                 failuresShown++;
             }
-            // Mark the skipped lines. If only the tail is shown, no marker is needed.
-            if (i > firstUnshownLine && failuresShown > 0) {
-                lines.add("  (" + Phrases.count(i - firstUnshownLine, "line") + " left out)");
+            // Say how many lines were skipped just before this one, unless the excerpt is only the tail.
+            int skippedLines = i - afterLastShown;
+            if (skippedLines > 0 && failuresShown > 0) {
+                lines.add("  (" + Phrases.count(skippedLines, "line") + " left out)");
             }
             lines.add(QUOTE + output.get(i));
-            firstUnshownLine = i + 1;
+            afterLastShown = i + 1;
         }
         return lines;
     }

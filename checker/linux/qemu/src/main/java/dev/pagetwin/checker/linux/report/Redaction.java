@@ -10,16 +10,18 @@ import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.util.List;
 
 /**
- * Keeps possible security bugs of released kernels out of reports, since users publish those. Such a failure is
- * <em>withheld</em>: a report shows its title, but not the calls that trigger it. The base, which is the kernel without
- * the patch under test, always counts as released. A bug that only the patch causes is shown in full.
+ * Keeps possible security bugs of released kernels out of reports, since users publish their reports. Such a failure is
+ * <em>withheld</em>: a report shows its title, but not the system calls that trigger it.
+ *
+ * <p>The <em>base</em>, which is the kernel without the patch under test, always counts as released. A bug that exists
+ * only with the patch is shown in full.
  */
 public final class Redaction {
     public static final String ADVICE = advice("calls");
 
     private Redaction() {}
 
-    /** The text that replaces what is withheld. The argument names that, such as "calls". */
+    /** The text that a report shows in place of something withheld. The argument names it, such as "calls". */
     static String advice(String withheld) {
         return "This may be a security bug, so its " + withheld + " are not shown. If a released kernel\n"
                 + "has it, tell security@kernel.org before you publish anything.";
@@ -27,13 +29,17 @@ public final class Redaction {
 
     /** How much a failure may reveal about a released kernel. */
     public enum Exposure {
-        /** The series under test is shown to cause it, or it is no bug. */
+        /** Nothing: the patch is shown to cause the failure, or the failure is no bug. Never withheld. */
         NONE,
-        /** A released kernel may fail in the same way. */
+        /** A released kernel may fail in the same way. Withheld if such a failure may be a security bug. */
         SAME_FAILURE,
-        /** The program may show a security bug of the base, however harmless the failure with the patch is. */
+        /**
+         * The failing program may trigger a security bug on the base. Always withheld, even if the failure on the
+         * patched kernel is harmless.
+         */
         BUG_OF_BASE;
 
+        /** Whether a finding (a failure and the programs that cause it) is withheld at this level of exposure. */
         public boolean withholds(Finding finding) {
             return this == BUG_OF_BASE
                     || (this == SAME_FAILURE && finding.failure().mayBeSecurityBug());
@@ -41,11 +47,11 @@ public final class Redaction {
     }
 
     /** Whether a failure of a released kernel may be a security bug. */
-    public static boolean withholds(Finding ofReleased) {
-        return Exposure.SAME_FAILURE.withholds(ofReleased);
+    public static boolean withholds(Finding releasedKernelFailure) {
+        return Exposure.SAME_FAILURE.withholds(releasedKernelFailure);
     }
 
-    /** The result of a failure, with its calls unless they are withheld. */
+    /** Returns the test result for a bug. Its details list the calls that trigger the bug, unless they are withheld. */
     public static TestResult result(String name, Bug bug, boolean hasBase, Exposure exposure) {
         Finding finding = bug.finding();
         boolean withheld = exposure.withholds(finding);
@@ -58,22 +64,29 @@ public final class Redaction {
     }
 
     /**
-     * The name of a failure of the base: its signature, which lists the calls that it needs, or if it is withheld only
-     * its title.
+     * Names a failure of the base. Normally the name is its signature, such as "lost data with fork". If the failure is
+     * withheld, the name is only its title, such as "lost data".
      */
-    public static String publishableName(Finding ofBase) {
-        return withholds(ofBase) ? ofBase.failure().title() : ofBase.signature().toString();
+    public static String publishableName(Finding baseFailure) {
+        return withholds(baseFailure)
+                ? baseFailure.failure().title()
+                : baseFailure.signature().toString();
     }
 
     /**
-     * Returns the transitions (calls made in a state) that the HTML report may show. Those that failed with a withheld
-     * bug are left out. If the patch fixes such a bug of the base, so are those that passed without being compared with
-     * the base, since any of them may trigger it there.
+     * Returns the transitions that the HTML report may show. A transition is one call that a search has tested in one
+     * state of memory. Two kinds are left out:
      *
-     * @param ofBase the failures that only the base has shown
+     * <ul>
+     *   <li>Transitions whose failure is withheld.
+     *   <li>If the patch fixes a withheld bug of the base: transitions that passed, but were not compared with the
+     *       base. Any of them might trigger that bug on the base.
+     * </ul>
+     *
+     * @param baseFailures the failures that only the base has shown, and that the patch therefore seems to fix
      */
-    public static List<Transition> publishableTransitions(List<Transition> transitions, List<Finding> ofBase) {
-        boolean fixesWithheldBug = ofBase.stream().anyMatch(finding -> withholds(finding));
+    public static List<Transition> publishableTransitions(List<Transition> transitions, List<Finding> baseFailures) {
+        boolean fixesWithheldBug = baseFailures.stream().anyMatch(finding -> withholds(finding));
         return transitions.stream()
                 .filter(transition -> transition.result() != Transition.Result.FAILED_PRIVATELY)
                 .filter(transition ->

@@ -13,11 +13,14 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The search's part of the JSON report. The component names of this record and of its nested records are the keys.
+ * The part of the JSON report that describes a search for kernel bugs. The component names of this record and of its
+ * nested records are the JSON keys.
  *
- * @param ranPatch the number of transitions that have run changed code
- * @param compared the number of transitions that were compared in full with the kernel without the patch
- * @param behaviourChanges null if nothing was compared
+ * @param states the number of states of memory in which the search has made system calls
+ * @param transitions the number of transitions; a transition is one call made in one state
+ * @param ranPatch the number of transitions that have run code that the patch changes
+ * @param compared the number of transitions that were compared in full with the unpatched kernel
+ * @param behaviourChanges the differences from the unpatched kernel; null if nothing was compared
  */
 record SearchJson(
         List<StrategyJson> strategies,
@@ -37,6 +40,13 @@ record SearchJson(
                 changes == null ? null : changes.stream().map(ChangeJson::of).toList());
     }
 
+    /**
+     * The totals of one kind of test, such as races or random programs.
+     *
+     * @param run the number of tests that have run
+     * @param possible how many tests there are in all, or 0 if that is unknown
+     * @param steps the cost of the tests that have run; one step is the work of an average call
+     */
     record StrategyJson(String name, long run, long possible, long steps) {
         static StrategyJson of(Row row) {
             return new StrategyJson(row.strategy().toString(), row.run(), row.possible(), row.cost());
@@ -44,8 +54,19 @@ record SearchJson(
     }
 
     /**
-     * A behaviour change. The observable has the value {@code now} with the patch and {@code was} on the base.
-     * {@code also} names further observables that differ, and {@code patch} names the culprit.
+     * A difference from the unpatched kernel that the specification allows.
+     *
+     * @param signature identifies the change across runs
+     * @param category the category of {@code observable}
+     * @param observable what a process sees differently, such as a return value or a counter
+     * @param now its value with the patch
+     * @param was its value without the patch
+     * @param also further observables that differ
+     * @param transitions the number of transitions that show the change
+     * @param ranPatch whether any of them has run changed code
+     * @param patch the patch of the series that causes the change
+     * @param counterexample the name of the file that replays the change
+     * @param program the calls of an example
      */
     record ChangeJson(
             String signature,

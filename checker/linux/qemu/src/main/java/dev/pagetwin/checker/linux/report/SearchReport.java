@@ -25,12 +25,12 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Adds to the summary of a run the notes on what a search has tested and what it has left out, and the search's data
- * for the JSON and HTML reports.
+ * Reports what a search for kernel bugs has tested and what it has left out. It adds notes on that to the summary of
+ * the run, and supplies the search's data for the JSON and HTML reports.
  *
- * <p>The search builds <em>start states</em>: folios in a given condition, such as {@code folio=pmd}. From there it
- * makes <em>transitions</em>: one call in one state, usually followed by a read-back of the data and tags. It compares
- * them with the <em>base</em>, the kernel without the patch.
+ * <p>The search builds <em>start states</em>: folios in a given condition, such as a swapped-out THP. System calls lead
+ * from there to further states. One call tested in one state is a <em>transition</em>. The search also compares
+ * transitions with the <em>base</em>, the kernel without the patch.
  *
  * @param corpus the transitions that the search has made, and the totals of its coverage and counters
  * @param strategyRows for each strategy, such as races or random programs, how many tests it has run and at what cost
@@ -38,7 +38,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param exploreDepth for {@code linux explore}, which tries every sequence of calls, the length of these sequences; 0
  *     for {@code linux check}, which searches within a budget
  * @param comparison the confirmed differences from the base; null if a failure or an interrupt has ended the search
- * @param areAllFailuresKnown whether the base or a list of known bugs has every failure of the search
+ * @param areAllFailuresKnown whether each failure of the search also occurs on the base, or is on a list of known bugs
  * @param failuresOfBase the failures that only the base has shown
  */
 public record SearchReport(
@@ -50,10 +50,10 @@ public record SearchReport(
         boolean areAllFailuresKnown,
         List<Finding> failuresOfBase) {
     /**
-     * A behaviour change, that is a difference from the base that the specification allows, which the report shows.
+     * A behaviour change that the report shows: a difference from the base that the specification allows.
      *
-     * @param culprit names the patch of the series that causes the change. The name is supplied late, since the
-     *     series is bisected only after the verdict
+     * @param culprit names the patch of the series that causes the change. This is a supplier because the series is
+     *     bisected only at the end of the run
      * @param file the counterexample file, from which the change can be replayed
      */
     public record ReportedChange(Change change, Supplier<String> culprit, Path file) {}
@@ -95,7 +95,7 @@ public record SearchReport(
         Comparison confirmedDifferences = comparison;
         boolean wasCompared = confirmedDifferences != null && corpus.kernels().hasBase();
         List<ReportedChange> changesOrNull = wasCompared ? changes : null;
-        // The JSON is made late, when the patch that causes each change is known.
+        // The JSON is made lazily, since the bisection has yet to find the patch that causes each change.
         Supplier<Record> json = () -> SearchJson.of(strategyRows, transitions, stateCount, changesOrNull);
         // The data for the HTML report's tables of states and calls. Redaction keeps transitions that may show a
         // security bug of the base out of these tables.
@@ -118,8 +118,8 @@ public record SearchReport(
         String format = "%-15s %9s %-17s%14s %9s";
         summary.note(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
         for (Row row : strategyRows) {
-            // The number of possible tests is an estimate, or 0 if there is no bound. Only a finished explore knows the
-            // exact number, since it has run every directed test (transition).
+            // row.possible() is only an estimate, or 0 if there is no bound. But a finished explore has run every
+            // possible transition, which is what the DIRECTED strategy counts. There the number run is exact.
             long possible = isExhaustive() && row.strategy() == Strategy.DIRECTED ? row.run() : row.possible();
             summary.note(
                     Topic.TESTED,
@@ -148,20 +148,20 @@ public record SearchReport(
         summary.note(Topic.TESTED, text);
         long unusedStarts =
                 starts.stream().filter(start -> !usedStarts.contains(start)).count();
-        // The note calls the start states covering, since together they contain every valid pair of values.
+        // The given start states are "covering": each valid pair of properties occurs together in one of them.
         noteLeftOut(summary, unusedStarts, "covering start states, of " + starts.size());
     }
 
     /**
-     * Notes what {@code explore} never tries: races, and arbitrary calls before the last call of a sequence. The
-     * earlier calls are limited to those that build a state.
+     * Notes the two limits of {@code explore}. It tries no races. And only the last call of a sequence can be any call;
+     * the earlier calls come from the smaller set of calls that build states.
      */
     private void describeLimitsOfExplore(KernelSummary summary) {
         String earlierCalls = exploreDepth > 1 ? "; before the last call, all but those that build states" : "";
         summary.note(Topic.LEFT_OUT, "races" + earlierCalls);
     }
 
-    /** Says how many further calls the search has made in the states that differ from the base. */
+    /** The search follows up a state that differs from the base with chains of further calls. Notes how many. */
     private void describeFollowUps(KernelSummary summary) {
         DifferingStates differingStates = corpus.differingStates();
         if (differingStates.chainCount() > 0) {
@@ -177,7 +177,10 @@ public record SearchReport(
         return strategyRows.stream().anyMatch(row -> row.strategy() == strategy);
     }
 
-    /** Adds some counters to the complete report, and says so if no race ran on two CPUs although it could have. */
+    /**
+     * Adds some counters to the complete report. Also notes if the guest supports races on two CPUs, but the budget
+     * ended before any had run.
+     */
     private void describeCounts(KernelSummary summary) {
         Statistics counts = corpus.total().statistics();
 

@@ -10,13 +10,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Words the notes on the values of start states, such as {@code folio=pmd}, that a search has not tested. There are two
- * reasons for that:
+ * Writes the report's notes on the initial conditions that a search for kernel bugs has not tested.
+ *
+ * <p>Each test begins in a <em>start state</em>, such as {@code backing=shared,folio=pmd}, and each part of that is a
+ * <em>value</em>. A {@link Transition} is one system call that the search has tested, in a start state or in a state
+ * reached from it. A value can stay untested for two reasons:
  *
  * <ul>
  *   <li>A value is <em>unreached</em> if the budget has ended before the search tried it.
- *   <li>A value is <em>unconfirmed</em> if the search tried to build it, but the kernel's pages never showed it. That
- *       happens, for example, if the kernel does not grant a THP.
+ *   <li>A value is <em>unconfirmed</em> if the search tried to set it up, but never saw it in the state of the pages.
+ *       For example, the kernel may never grant the THP that {@code folio=pmd} asks for.
  * </ul>
  */
 final class StartValueNotes {
@@ -37,21 +40,22 @@ final class StartValueNotes {
     }
 
     static void addUnconfirmed(KernelSummary summary, List<Transition> transitions) {
-        Set<Dimension.Value> unconfirmed = new HashSet<>();
+        Set<Dimension.Value> attempted = new HashSet<>();
         Set<Dimension.Value> confirmed = new HashSet<>();
         for (Transition transition : transitions) {
             StartState start = transition.from().start();
-            // The transition has made no call beyond building its start state, and has observed the pages.
+            // Only a transition that has read the pages right after building its start state can confirm a value.
             boolean observesStartState =
                     transition.after().moveCount() == 0 && !transition.pages().isEmpty();
             if (observesStartState) {
-                // Skip the values that the pages cannot show in this start state.
-                start.values().stream().filter(start::countsAsTestOf).forEach(unconfirmed::add);
+                // countsAsTestOf() drops the values whose effect on the pages cannot be seen in this start state.
+                start.values().stream().filter(start::countsAsTestOf).forEach(attempted::add);
                 start.confirmedBy(transition.pages()).stream()
                         .filter(start::countsAsTestOf)
                         .forEach(confirmed::add);
             }
         }
+        Set<Dimension.Value> unconfirmed = new HashSet<>(attempted);
         unconfirmed.removeAll(confirmed);
         if (!unconfirmed.isEmpty()) {
             summary.detailNote(

@@ -13,12 +13,15 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Words the notes of a {@link SearchReport} on the search's <em>transitions</em>. A transition is one call in one
- * state, usually followed by a read-back of the data and tags. The <em>base</em> is the kernel without the patch.
+ * Writes the notes of a {@link SearchReport} that count the search's <em>transitions</em>. A transition is one system
+ * call tested in one state of memory. The call is usually followed by a <em>read-back</em>, which checks the data and
+ * tags. The <em>base</em> is the kernel without the patch.
  */
 final class TransitionNotes {
     private final KernelSummary summary;
+    /** The results of the whole search, including its coverage. */
     private final Corpus corpus;
+
     private final List<Transition> transitions;
 
     TransitionNotes(KernelSummary summary, Corpus corpus, List<Transition> transitions) {
@@ -45,8 +48,8 @@ final class TransitionNotes {
                         + " compared in full");
         noteLeftOut(summary, paths - comparedPaths, "paths that were not compared with the base");
 
-        // This set has two elements for a branch that went both ways, and one for any other branch. So its size minus
-        // the number of branches is the number that went both ways.
+        // An outcome is a branch instruction and a direction that it took. A branch that went both ways has two
+        // outcomes, so 5 branches with 7 outcomes mean that 2 went both ways.
         Set<Trace.Branch> outcomes = corpus.total().branches();
         long branches =
                 outcomes.stream().map(Trace.Branch::instruction).distinct().count();
@@ -66,38 +69,40 @@ final class TransitionNotes {
     }
 
     /**
-     * Counts the transitions that a failure has ended. A failure is known if the base or a list of known bugs has it.
+     * Notes how many transitions have failed.
+     *
+     * @param areAllFailuresKnown whether each failure also occurs on the base, or is on a list of known bugs
      */
     void describeFailures(boolean areAllFailuresKnown) {
+        // A failure is kept private if it may be a security bug.
         long withheld = countWithResult(transitions, Result.FAILED_PRIVATELY);
         long failed = withheld + countWithResult(transitions, Result.FAILED);
         if (failed > 0) {
             // The note reads, for example, "bugs of the base ended 3 transitions".
             String knownBugs = corpus.kernels().hasBase() ? "bugs of the base" : "known bugs";
-            String whose = areAllFailuresKnown ? knownBugs : "the failures above";
+            String cause = areAllFailuresKnown ? knownBugs : "the failures above";
             summary.backgroundNote(
                     areAllFailuresKnown ? Topic.KNOWN : Topic.FAILED,
-                    whose + " ended " + Phrases.count(failed, "transition"));
+                    cause + " ended " + Phrases.count(failed, "transition"));
         }
         noteLeftOut(summary, withheld, "failed transitions in the HTML report, since they may show a security bug");
     }
 
-    /** Counts the transitions that were tested only in part. */
+    /** Notes how many transitions were tested only in part. */
     void describePartialTests() {
         long missedPatch = countWithResult(transitions, Result.MISSED_PATCH);
         noteLeftOut(summary, missedPatch, "read-backs after calls that did not run the patch");
         noteLeftOut(summary, countWithResult(transitions, Result.ABANDONED), "transitions that ended early");
-        // In an UNCHECKED program, the specification does not define what the calls read.
+        // The specification cannot predict what an UNCHECKED program reads. It can only be compared with the base.
         long unchecked = transitions.stream()
                 .filter(transition -> transition.program().uses(Arg.UNCHECKED))
                 .count();
         noteLeftOut(summary, unchecked, "transitions whose reads only the base can judge");
     }
 
-    /** Counts the transitions that differ from the base, but that the report does not show as behaviour changes. */
+    /** Notes how many transitions differ from the base, but are not reported as changes of behaviour, and why. */
     void describeUnreportedDifferences(Comparison confirmedDifferences) {
         int timingDependent = confirmedDifferences.noisyTransitions();
-        // A failure is kept private if it may be a security bug.
         noteLeftOut(
                 summary,
                 corpus.privateDifferenceCount(),

@@ -5,8 +5,16 @@ import dev.pagetwin.checker.linux.triage.Attempt;
 import java.util.List;
 
 /**
- * Lists, for the complete report, what triage has tried for a failure: repeating it, shrinking it, and looking for it
- * on the base (the kernel without the patch).
+ * Formats the log of a failure's triage, for the report. Triage decides whether the patch is to blame for a failure. It
+ * repeats the failing program, shrinks it, and tries it and variants of it on the base (the kernel without the patch).
+ * A log looks like this:
+ *
+ * <pre>
+ * NAME:
+ * - from the initial state: fails again
+ * - shrinking: from 9 calls to 4
+ * - base, the shrunk program: not found
+ * </pre>
  */
 public final class TriageLog {
     private TriageLog() {}
@@ -31,11 +39,12 @@ public final class TriageLog {
         if (attempt instanceof Attempt.Shrink shrink) {
             return "shrinking: from " + Phrases.count(shrink.callsBefore(), "call") + " to " + shrink.callsAfter();
         }
-        Attempt.OnBase asked = (Attempt.OnBase) attempt;
-        String extent = asked.variants() == 0 ? "" : " (" + Phrases.count(asked.variants(), "variant") + ")";
-        return "base, " + question(asked.question()) + extent + ": " + answer(asked.answer());
+        Attempt.OnBase onBase = (Attempt.OnBase) attempt;
+        String variants = onBase.variants() == 0 ? "" : " (" + Phrases.count(onBase.variants(), "variant") + ")";
+        return "base, " + question(onBase.question()) + variants + ": " + answer(onBase.answer());
     }
 
+    /** Says what was tried on the base. A "nearby" program is the failing program with one call changed. */
     private static String question(Attempt.Question question) {
         return switch (question) {
             case SAME_PROGRAM -> "the same program";
@@ -52,6 +61,7 @@ public final class TriageLog {
         };
     }
 
+    /** Says whether the base had the failure. "Unfinished" means that the budget or an interrupt ended the attempt. */
     private static String answer(Attempt.Answer answer) {
         return switch (answer) {
             case FAILS -> "fails too";

@@ -8,7 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
 
-/** Words what a step of a program has done to the VMAs, for the table of a {@link KernelCexPage}. */
+/**
+ * Describes how a step of a test program has changed the VMAs, for {@link KernelCexPage}, the HTML report of a failure.
+ * The VMAs come from {@link Memory}, the state that our specification of the system calls predicts. There, a process is
+ * a number, {@code mm}, which {@code Arg.MM.text} turns into a name such as "A".
+ */
 final class VmaChanges {
     private VmaChanges() {}
 
@@ -26,21 +30,23 @@ final class VmaChanges {
     }
 
     /**
-     * Describes the VMAs of a process, such as {@code 0-3 rw} and further attributes. The specification keeps the
-     * attributes for each page, so runs of equal pages are merged here.
+     * Describes each VMA of a process by its range of pages and its attributes, such as {@code 0-3 rw ...}.
+     * {@link Memory} keeps a {@link Vma} for each single page, so this merges neighbouring pages that belong together.
      */
     private static List<String> vmas(Memory memory, int mm) {
         if (!memory.isAlive(mm)) {
             return List.of();
         }
         List<String> vmas = new ArrayList<>();
+        // The VMA being collected has the pages from "first" up to, but not including, "end".
         int first = 0;
         for (int end = 1; end <= memory.pages(); end++) {
             Vma vma = memory.vma(mm, first);
             // The page at "end" continues the VMA if it has the same attributes, and the next offset in the file.
-            Vma continued =
+            Vma expectedAtEnd =
                     new Vma(vma.backing(), vma.pagesFurtherOn(end - first).offset(), vma.flags());
-            if (end == memory.pages() || !memory.vma(mm, end).equals(continued)) {
+            boolean vmaEndsHere = end == memory.pages() || !memory.vma(mm, end).equals(expectedAtEnd);
+            if (vmaEndsHere) {
                 if (vma.mapped()) {
                     int last = end - 1;
                     String range = last > first ? first + "-" + last : String.valueOf(first);

@@ -18,46 +18,55 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Gives each behaviour change that a search has found a test result and a counterexample file. A behaviour change is a
- * difference between the patched kernel and its base (the kernel without the patch) that the specification allows.
+ * Reports the behaviour changes that a search has found: each gets a test result, and a counterexample file that
+ * replays it. A behaviour change is a difference between the patched and the unpatched kernel that the specification
+ * allows.
  */
 public record ChangeResults(KernelRun run, Policy policy) {
     /**
      * How a behaviour change is reported.
      *
      * @param failsOnChange whether a change fails the run, as with {@code --no-functional-change}
-     * @param findCulprit registers a change for bisection; the supplier names the patch once the bisection has run
+     * @param findCulprit asks for the patch series to be bisected for a change. The bisection runs later, and only then
+     *     does the returned supplier name the patch that causes the change
      */
     public record Policy(boolean failsOnChange, Function<Change, Supplier<String>> findCulprit) {
+        /** A change does not fail the run, and nothing is bisected. */
         public static final Policy LENIENT = new Policy(/* failsOnChange= */ false, change -> () -> "");
     }
 
-    /** Adds the results to the run's summary, and returns the changes that no earlier search has reported. */
+    /**
+     * Adds the results to the run's summary, and returns the changes that no earlier search has reported.
+     *
+     * @param corpus all results of the search, including its transitions (each is one call tested in one state)
+     */
     List<ReportedChange> add(List<Change> changes, Corpus corpus) {
         List<Transition> transitions = corpus.transitions();
         List<TestResult> tests = new ArrayList<>();
         List<ReportedChange> reported = new ArrayList<>();
         for (Change change : changes) {
-            Finding cex = change.counterexample();
-            String name = FailureReporter.baseFileName(cex);
-            if (run.summary().recordChangeIfNew(name, change.signature())) {
+            Finding example = change.counterexample();
+            String name = FailureReporter.baseFileName(example);
+            boolean isNew = run.summary().recordChangeIfNew(name, change.signature());
+            if (isNew) {
                 Supplier<String> culprit = policy.findCulprit.apply(change);
                 BehaviourChange evidence = new BehaviourChange(
                         name, ChangeText.headline(change), change.signature(), policy.failsOnChange);
                 TestResult test = VerdictTable.judge(evidence)
                         .withDetail(String.join("\n", ChangeText.details(change, transitions)));
-                Path file = run.failureReporter().path(cex, name + Counterexamples.EXTENSION);
+                Path file = run.failureReporter().path(example, name + Counterexamples.EXTENSION);
                 test = new FailurePages(run)
-                        .withHtmlReport(test, cex, run.failureReporter().cex(cex, file));
-                tests.add(run.failureReporter().write(cex, file) ? test.withCounterexample(file) : test);
+                        .withHtmlReport(test, example, run.failureReporter().cex(example, file));
+                boolean isWritten = run.failureReporter().write(example, file);
+                tests.add(isWritten ? test.withCounterexample(file) : test);
                 reported.add(new ReportedChange(change, culprit, file));
             }
         }
         long compared = transitions.stream()
                 .filter(transition -> transition.result() == Transition.Result.COMPARED)
                 .count();
-        // "No behaviour change" may be claimed only if something was compared, and no difference had to be withheld
-        // because it may show a security bug.
+        // With no tests, addComparison() makes the report say "no behaviour change". That is true only if something was
+        // compared, and no difference was kept private as a possible security bug.
         boolean isComparisonComplete = compared > 0 && corpus.privateDifferenceCount() == 0;
         if (isComparisonComplete || !tests.isEmpty()) {
             run.summary().addComparison(tests, policy.failsOnChange);

@@ -22,9 +22,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Prepares the search of {@code linux check} for {@link KernelSearch}: which tests run first, and how the budget is
  * split.
  *
- * <p>The search of a patch is best begun with the calls that reach the changed functions. These calls are listed in the
- * <em>index</em> ({@link IndexCache}) of the base, which is the kernel without the patch. But building the index costs
- * more than the search itself, and most bugs show without it. So {@link #prepareSearch} takes two steps:
+ * <p>A search should begin with the system calls that reach the functions that the patch changes. The <em>index</em>
+ * ({@link IndexCache}) lists the calls that reach each function of the base, which is the kernel without the patch. But
+ * building the index costs more than the search itself, and most bugs show without it. So {@link #prepareSearch} takes
+ * two steps:
  *
  * <ol>
  *   <li>Run a short <em>early search</em> without the index. If it finds a new failure, the caller continues that
@@ -34,7 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The early search runs even if the index is cached, since the report must not depend on the cache.
  *
- * @param tree null for a kernel image
+ * @param tree the kernels built from a source tree, and facts about the patch; null if a ready kernel image is tested
  * @param counterexamples saved tests that once showed a bug, to be replayed
  */
 record CheckPlanner(
@@ -42,17 +43,18 @@ record CheckPlanner(
     /** The share of the remaining progress bar that the early search without the index takes. */
     private static final double EARLY_PROGRESS = 0.05;
 
-    /** Returns the search that gets the budget. {@code driver} runs the early search. */
+    /** Returns the search that the caller should run to its end. {@code driver} runs the early search. */
     Search prepareSearch(long seed, SearchDriver driver) {
         // The early search gets its own random numbers, so that its draws do not affect the main search.
         Dice dice = new Dice(seed);
         Dice earlyDice = dice.split();
+        // The states of memory in which the tests begin. Together they cover every valid pair of properties.
         List<StartState> starts = setup.validStarts().covering(earlyDice);
 
-        KernelSearch.TreeInputs source = tree;
-        KernelSearch.Indexing indexing = source == null ? null : source.indexing();
+        KernelSearch.TreeInputs treeInputs = tree;
+        KernelSearch.Indexing indexing = treeInputs == null ? null : treeInputs.indexing();
         boolean canUseIndex = setup.kernels().hasBase() && setup.kernels().hasChangedCode();
-        if (source == null || indexing == null || !canUseIndex) {
+        if (treeInputs == null || indexing == null || !canUseIndex) {
             return plan(/* index= */ null, starts, dice);
         }
 
@@ -60,9 +62,9 @@ record CheckPlanner(
             Search early = plan(/* index= */ null, starts, earlyDice);
             run.releaseVms();
             OverallProgress.beginStage(run.context(), EARLY_PROGRESS);
-            boolean isRunDecided = driver.runEarlySearch(
+            boolean foundBugOrInterrupted = driver.runEarlySearch(
                     indexing.earlySearchSteps(), early.corpus(), early.scheduler(), early.engine());
-            if (isRunDecided) {
+            if (foundBugOrInterrupted) {
                 run.summary().detailNote(Topic.SEARCHED, "without the base's index");
                 return early;
             }
@@ -74,21 +76,22 @@ record CheckPlanner(
                             "with the base's index, after " + earlySteps + " without it, which are not counted");
         }
 
-        Index index = new IndexCache(run).loadOrBuild(source, indexing.budget(), counterexamples);
+        Index index = new IndexCache(run).loadOrBuild(treeInputs, indexing.budget(), counterexamples);
         if (index != null) {
-            // Building the index has run tests on the base. Tell triage about their failures, which the patch may fix.
+            // Building the index has run tests on the base. Keep their failures, to see later if the patch fixes them.
             index.failures().forEach(driver.triage()::addFailureOfBase);
         }
         return plan(index, starts, dice);
     }
 
-    /** Splits the budget among the sources of tests, and opens a search on them. */
+    /** Gives each source of tests a share of the budget, and returns a search that is ready to run. */
     private Search plan(@Nullable Index index, List<StartState> starts, Dice dice) {
         Set<Strategy> strategies = run.target().search().strategies();
         Set<String> redundant = redundantCounterexamples(index, strategies);
         List<String> changedFiles = tree == null ? List.of() : tree.kernels().changedFiles();
 
-        // Without an index, the best guess is a counterexample whose last step models a changed function.
+        // Without an index, guess which tests reach the patch. Each step of a counterexample from the Java model stands
+        // for a kernel function. Call the counterexample "related" if the patch changes the function of its last step.
         boolean prefersRelated = index == null && strategies.contains(Strategy.REPLAY);
         Set<String> relatedFunctions = tree != null && prefersRelated ? tree.changedSourceFunctions() : Set.of();
         List<KernelInput> related = counterexamples.stream()
@@ -102,7 +105,8 @@ record CheckPlanner(
         SearchPlan plan = new SearchPlan(corpus, starts, callsToMakeFirst(index), unrelated, dice);
         List<Scheduler.Share> shares = new ArrayList<>(plan.forCheck(strategies, redundant, changedFiles));
         if (tree != null && !tree.firstTransitions().isEmpty()) {
-            // The calls from an earlier search get half of the budget, until they have all run.
+            // A previous search of this patch, such as the one before a search with lockdep, has found calls that reach
+            // the patch. They get half of the budget, until they have all run.
             shares.add(plan.forGiven(callsToMakeFirst(/* index= */ null)));
         }
         if (!related.isEmpty()) {
@@ -118,8 +122,9 @@ record CheckPlanner(
     }
 
     /**
-     * The names of the counterexamples that need no replay. According to the index, they take no path through the
-     * changed functions that the directed strategy does not take anyway.
+     * The names of the counterexamples that need no replay. The {@code DIRECTED} strategy tests single calls that aim
+     * at the patch. A counterexample is redundant if the index shows that those calls cover all its paths through the
+     * changed functions.
      */
     private Set<String> redundantCounterexamples(@Nullable Index index, Set<Strategy> strategies) {
         if (index == null || !strategies.contains(Strategy.DIRECTED)) {
@@ -130,8 +135,8 @@ record CheckPlanner(
     }
 
     /**
-     * The calls that an earlier search has found to reach the patch, and then the calls of the index that reach a
-     * changed function. Each is given as the state after the call.
+     * The calls that are known to reach the patch: first those from a previous search of this patch, and then those
+     * from the index. A call is represented by the {@link State} after it, which includes the way to get there.
      */
     private List<State> callsToMakeFirst(@Nullable Index index) {
         List<State> calls = new ArrayList<>();
@@ -141,7 +146,8 @@ record CheckPlanner(
         if (index != null) {
             calls.addAll(index.programsEntering(setup::isChangedByPatch));
         }
-        // Drop a call if the tested kernel cannot build its start state. The patch may have broken a feature.
+        // Drop a call if the tested kernel cannot build the state in which its test begins, for example because the
+        // patch has broken a feature.
         calls.removeIf(state -> !setup.validStarts().contains(state.start()));
         return calls;
     }

@@ -29,8 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * without the patch), and turns the problems that it finds into test results.
  *
  * @param archive what the program adds to the initramfs
- * @param isSelftestOfBase whether the program is a selftest that the base has too. Many selftests have cases that this
- *     guest cannot pass on any kernel.
+ * @param isSelftestOfBase whether the program is a selftest that the base has too. This affects how its failures are
+ *     judged, since many selftests have cases that fail in our guest on any kernel.
  */
 public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfBase) {
     private static final int BYTES_PER_MEGABYTE = 1 << 20;
@@ -41,13 +41,13 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
     /** The extra memory of each NUMA node. Selftests use far more memory than a search. */
     private static final int EXTRA_MEGABYTES = 192;
 
-    /** The archive's size is added to the guest's memory, rounded down to a multiple of this. */
+    /** A guest also gets memory for the archive. That amount is rounded down to a multiple of this. */
     private static final int MEGABYTES_STEP = 8;
 
     /** The kernel parameters that reserve hugetlb pages, unless the user has given others. */
     private static final String HUGETLB_POOL = "hugepagesz=2M hugepages=16 ";
 
-    /** Runs the program in guests of its own. Returns the instructions that it ran on the base. */
+    /** Runs the program in guests of its own. Returns its coverage of the base, with a bit per kernel instruction. */
     BitSet run(KernelRun run) {
         BitSet ranOnBase = new BitSet();
         VmConfig vm = run.target().vm();
@@ -58,7 +58,7 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         return ranOnBase;
     }
 
-    /** Runs the program on both kernels, and adds the instructions that the base has run to {@code ranOnBase}. */
+    /** Runs the program on both kernels, and adds its coverage of the base to {@code ranOnBase}. */
     private void runInGuests(KernelRun run, Path initramfs, BitSet ranOnBase) {
         VmConfig vm = run.target().vm();
         VmConfig baseVm = run.target().base();
@@ -90,9 +90,13 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         return vm.enlarged(initramfs, EXTRA_MEGABYTES + archiveMegabytes).withParameters(pool + vm.parameters());
     }
 
-    /** Returns a way to run the program on one kernel, within the instruction limit and with its progress shown. */
-    private static ProgramJudgement.Kernel monitored(Runner runner, RunningProgram shown) {
-        return (start, leaks) -> ProgramMonitor.run(runner, start, leaks, MAX_INSTRUCTIONS, shown.watcherOfRun(start));
+    /**
+     * Returns a way to run the program on one kernel, within the instruction limit and with its progress shown. The
+     * caller picks one of several numbered start times, to vary the timing.
+     */
+    private static ProgramJudgement.Kernel monitored(Runner runner, RunningProgram progress) {
+        return (startTime, checksLeaks) ->
+                ProgramMonitor.run(runner, startTime, checksLeaks, MAX_INSTRUCTIONS, progress.watcherOfRun(startTime));
     }
 
     /** Adds the results to a run's summary. The last of them shows the program's output. */
@@ -104,7 +108,8 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         tests.forEach(summary::add);
         ProgramReport report = new ProgramReport(name, judgement);
         String ownDetail = last.detail().isEmpty() ? "" : last.detail() + "\n";
-        summary.addWithDetails(last.withDetail(ownDetail + String.join("\n", report.detail(writeOutput(report, run)))));
+        List<String> outputLines = report.detail(writeOutput(report, run));
+        summary.addWithDetails(last.withDetail(ownDetail + String.join("\n", outputLines)));
         summary.addRulesForReview(judgement.run().rulesForReview());
         for (ProgramJudgement.Problem problem : judgement.problems()) {
             if (problem.blame() == ProgramJudgement.Blame.KNOWN) {
@@ -117,18 +122,19 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
     /**
      * Returns a result for each problem of the program, unless the base has the same problem. One more result says how
      * the program ended. It is added in three cases: there is no other result, the program has hit a limit, or an
-     * excused failure has cut the program short.
+     * excused failure has cut the program short. A failure is excused if it is known, or if {@code accepted} lists it.
      *
-     * @param knownSignatures identify the failures that a kernel without a base is known to have
-     * @param accepted the user's {@code --baseline}
+     * @param knownSignatures identify the kernel's known failures; empty if there is a base to compare with
+     * @param accepted the failures that the user accepts, from the file given with {@code --baseline}
      */
     List<TestResult> results(ProgramJudgement judgement, Set<String> knownSignatures, Baseline accepted) {
         List<TestResult> tests = new ArrayList<>();
         for (ProgramJudgement.Problem problem : judgement.problems()) {
             TestResult test =
                     VerdictTable.judge(new ProgramProblem(name, problem, judgement, isSelftestOfBase, knownSignatures));
-            // With a base, a known problem gets no result, only a note in the summary.
-            if (!test.isKnownFailure() || judgement.onBase() == null) {
+            // A problem that the base has too gets no result. addResults() writes a note on it instead.
+            boolean baseFailsToo = test.isKnownFailure() && judgement.onBase() != null;
+            if (!baseFailsToo) {
                 tests.add(test);
             }
         }
@@ -142,7 +148,10 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         return tests;
     }
 
-    /** Returns the file with the complete output, or null if none is needed or it cannot be written. */
+    /**
+     * If the report shows only part of the output, writes all of it to a file, and returns that file. Output that may
+     * reveal a security bug goes to a private directory. Returns null if no file is needed, or the write fails.
+     */
     private static @Nullable Path writeOutput(ProgramReport report, KernelRun run) {
         boolean withheld = report.withholdsAny();
         Path file = report.logFile(

@@ -19,17 +19,20 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs test programs again after their verdict, for two debugging aids. It records the kernel log and shows it between
- * the calls that caused it. With {@code --gdb}, it also stops the guest before a call, and prints the command that
- * attaches gdb.
+ * Helps the user to debug a test program, which is a list of system calls, by running it again. There are two aids:
+ *
+ * <ul>
+ *   <li>The kernel log is recorded, and each message is shown after the call that caused it.
+ *   <li>With {@code --gdb}, the guest stops before a call, and the command that attaches gdb is printed.
+ * </ul>
  *
  * <p>Several methods take a list of programs. These run in order in one boot; the last program is being debugged, and
  * the others only prepare the kernel's state.
  */
 public final class Debugger {
     /**
-     * The source files of memory management, such as {@code mm/swapfile.c} and {@code arch/arm64/kernel/mte.c}. By
-     * default, each of these files gets debug information if the program runs code from it.
+     * The source files of memory management, such as {@code mm/swapfile.c} and {@code arch/arm64/kernel/mte.c}. Unless
+     * the user names other files, each of these is recompiled with debug information if the program runs code from it.
      */
     private static final Pattern MM_SOURCES =
             Pattern.compile("(mm/.*|arch/arm64/(mm/.*|kernel/mte)|kernel/fork|fs/(userfaultfd|hugetlbfs/.*))\\.[cS]");
@@ -41,10 +44,13 @@ public final class Debugger {
 
     private final KernelRun run;
     private final DebugRequest request;
+
+    /** The source tree that can supply debug information; null if a ready kernel image is tested. */
     private final @Nullable BuiltTree built;
+
+    /** Runs programs and records what the kernel does; null until it is first needed. */
     private @Nullable Recorder recorder;
 
-    /** Creates a debugger. {@code built} has the debug information, and is null for a kernel image. */
     public Debugger(KernelRun run, DebugRequest request, @Nullable BuiltTree built) {
         this.run = run;
         this.request = request;
@@ -60,7 +66,10 @@ public final class Debugger {
         return existing;
     }
 
-    /** Inserts the kernel log between the calls that are listed in a failure's details. */
+    /**
+     * Returns a failed result with the kernel log added. The result's details list the failing program's calls, and
+     * this replaces that list by a list with the log messages in between.
+     */
     TestResult withKernelLog(TestResult test, Bug bug) {
         Finding finding = bug.finding();
         boolean mayBeSecurityBug = run.failureReporter().forBug(bug).isWithheld(finding);
@@ -71,11 +80,11 @@ public final class Debugger {
         String calls = String.join("\n", KernelCex.listing(finding.program()));
         String detail = test.detail();
         int start = detail.lastIndexOf(calls);
-        String listing = callsWithKernelLog(finding.programs(), finding.failure());
-        if (start < 0 || listing.isEmpty()) {
+        String callsWithLog = callsWithKernelLog(finding.programs(), finding.failure());
+        if (start < 0 || callsWithLog.isEmpty()) {
             return test;
         }
-        return test.withDetail(detail.substring(0, start) + listing + detail.substring(start + calls.length()));
+        return test.withDetail(detail.substring(0, start) + callsWithLog + detail.substring(start + calls.length()));
     }
 
     /** Says in the summary that the kernel log is not shown, because it may reveal a security bug. */
@@ -115,7 +124,7 @@ public final class Debugger {
         }
         gdb.requireCallExists(programs.get(programs.size() - 1).calls().size());
         Recorder logRecorder = recorder();
-        // Stop before the call that --before names, or else before the failing call, or else before the first.
+        // Stop before the call that --before names, or else before the failing call, or else before call 1, the first.
         int failingCall = failure == null ? 1 : logRecorder.record(programs).callOf(failure);
         int call = Objects.requireNonNullElse(gdb.stopBeforeCall(), failingCall);
         List<String> commands = gdbCommands(gdb, logRecorder.functionsRunBy(programs));
@@ -138,8 +147,9 @@ public final class Debugger {
     /**
      * Compiles debug information, and returns the gdb commands that load it.
      *
-     * @param functions the kernel functions that the programs run. Unless the user has named source files, the files of
-     *     these functions are compiled
+     * @param functions the kernel functions that the last program runs, each as the number of its first instruction. If
+     *     the user has named no source files, those files of these functions are compiled that the patch changes or
+     *     that belong to memory management
      */
     private List<String> gdbCommands(DebugRequest.Gdb gdb, Set<Integer> functions) {
         BuiltTree tree = built;

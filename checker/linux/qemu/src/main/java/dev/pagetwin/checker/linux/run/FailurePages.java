@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Shows what happened to the memory pages in a failing test program. It runs the program again, reads the PTEs, folios
- * and swap slots after each call into a {@link StateTable}, and adds two things to the test result:
+ * Shows what happened to the memory pages in a failing test program. It runs the program again, and after each system
+ * call reads the PTEs, folios and swap slots into a {@link StateTable}. Then it adds two things to the test result:
  *
  * <ul>
  *   <li>the first difference from the base (the kernel without the patch), as text;
@@ -31,8 +31,8 @@ import java.util.Objects;
  */
 public record FailurePages(KernelRun run) {
     /**
-     * Adds the pages to the result of a bug. The result is left as it is for a known bug, and for a possible security
-     * bug, whose details are withheld. The verdict never changes.
+     * Adds the page states to the result of a bug, without changing whether it passes. The result is left as it is for
+     * a known bug, and for a possible security bug, whose details must stay private.
      */
     TestResult withPageStates(TestResult test, Bug bug) {
         Finding finding = bug.finding();
@@ -40,20 +40,23 @@ public record FailurePages(KernelRun run) {
             return test;
         }
         Path file = Objects.requireNonNullElse(test.counterexample(), Path.of(test.name()));
-        TestResult withPage =
+        TestResult withHtml =
                 withHtmlReport(test, finding, run.failureReporter().cex(finding, file));
-        return run.base() == null ? withPage : withDifference(withPage, finding, table(finding));
+        return run.base() == null ? withHtml : withDifference(withHtml, finding, table(finding));
     }
 
     /**
-     * Adds the pages to the result of a litmus test's claim (an outcome that must or must not occur), from a run that
-     * breaks the claim. The caller ensures that no run of the test may show a security bug.
+     * Adds the page states to the result of a broken claim. A claim is a line of a litmus test that says which outcomes
+     * must or must not occur. Do not call this if any run of that test may show a security bug.
+     *
+     * @param breaking a run of the test that breaks the claim
      */
     TestResult explainClaim(TestResult claim, BreakingRun breaking) {
         if (run.base() == null && !run.context().html()) {
             return claim;
         }
-        // A broken claim is no failure of an oracle, so make up a failure at its call for the table and the report.
+        // The table and the HTML report need a Failure, and a broken claim has none. So make one up, at the last call
+        // that the claim names.
         Finding finding = new Finding(
                 breaking.program(), Failure.of(Failure.Kind.WRONG_RESULT, breaking.call(), claim.message()));
         StateTable table = read(finding, breaking.callsBeforeSnapshot());
@@ -62,8 +65,8 @@ public record FailurePages(KernelRun run) {
             return explained;
         }
         KernelCex cex = new KernelCex(run.features().release(), run.features().pageSize(), /* replay= */ "", finding);
-        String page = KernelCexPage.ofClaim(cex, run.summary().patch(), table);
-        return explained.withHtml(() -> page);
+        String html = KernelCexPage.ofClaim(cex, run.summary().patch(), table);
+        return explained.withHtml(() -> html);
     }
 
     /** Appends the first difference between the two kernels' pages, if any, to the details of a result. */
@@ -72,15 +75,17 @@ public record FailurePages(KernelRun run) {
         if (difference.isEmpty()) {
             return test;
         }
-        // The difference names a call by its number, so the calls must stand above it.
+        // The difference names a call by its number. So list the calls above it, if the result has no details yet.
         String calls =
                 test.detail().isEmpty() ? String.join("\n", KernelCex.listingWithHeadings(finding)) : test.detail();
         return test.withDetail(calls.stripTrailing() + "\n" + String.join("\n", difference));
     }
 
     /**
-     * Gives a result its HTML report, if the user wants one. The report shows {@code cex}, which describes the same
-     * failure as {@code finding}, but may have more details such as source lines.
+     * Gives a result its HTML report, if the user wants one.
+     *
+     * @param finding the failure and its program, whose page states are read
+     * @param cex the counterexample that the report shows: the same failure, perhaps with details such as source lines
      */
     public TestResult withHtmlReport(TestResult test, Finding finding, KernelCex cex) {
         if (!run.context().html()) {
@@ -93,11 +98,16 @@ public record FailurePages(KernelRun run) {
 
     /** Returns the pages after each call of a failure. They are read once, and then cached in the run. */
     public StateTable table(Finding finding) {
-        return run.stateTables().computeIfAbsent(finding, unused -> read(finding, /* savedAfter= */ 0));
+        return run.stateTables().computeIfAbsent(finding, unused -> read(finding, /* callsBeforeSnapshot= */ 0));
     }
 
-    /** Runs the program of a failure, and reads its pages on the tested kernel and, if there is one, on the base. */
-    private StateTable read(Finding finding, int savedAfter) {
+    /**
+     * Runs the program of a failure, and reads its pages on the tested kernel and, if there is one, on the base.
+     *
+     * @param callsBeforeSnapshot if the failing run has started from a VM snapshot, the number of calls made before
+     *     that snapshot; otherwise 0
+     */
+    private StateTable read(Finding finding, int callsBeforeSnapshot) {
         run.context().progress().at("reading the pages after each call", /* steps= */ 0, /* max= */ 0);
         VmConfig vm = run.target().vm();
         VmConfig baseVm = run.target().base();
@@ -108,20 +118,22 @@ public record FailurePages(KernelRun run) {
         }
         if (base != null && baseVm != null) {
             return StateTable.read(
-                    finding, savedAfter, ShownKernel.of(run.runner(), vm), ShownKernel.of(base, baseVm), stop);
+                    finding, callsBeforeSnapshot, ShownKernel.of(run.runner(), vm), ShownKernel.of(base, baseVm), stop);
         }
+        // Our QEMU plugin needs the layout of the kernel's structs to read pages, unless its monitoring is turned off.
         boolean needsLayout = vm.layout().equals(Layout.NONE) && vm.isMonitored();
-        return needsLayout
-                ? readStockKernel(finding, savedAfter, vm, stop)
-                : StateTable.read(finding, savedAfter, ShownKernel.of(run.runner(), vm), /* base= */ null, stop);
+        if (needsLayout) {
+            return readStockKernel(finding, callsBeforeSnapshot, vm, stop);
+        }
+        return StateTable.read(finding, callsBeforeSnapshot, ShownKernel.of(run.runner(), vm), /* base= */ null, stop);
     }
 
     /**
-     * Reads the pages of a kernel that we have not built. To find pages, our QEMU plugin needs the layout of the
-     * kernel's structures, and takes it only at boot. So this reads the layout from the running kernel, and then boots
-     * a second guest with it.
+     * Reads the pages of a kernel that we have not built, so that the layout of its structs is unknown. The QEMU plugin
+     * accepts a layout only at boot. So this works out the layout from the running guest, and then boots a second guest
+     * with that layout.
      */
-    private StateTable readStockKernel(Finding finding, int savedAfter, VmConfig vm, Stop stop) {
+    private StateTable readStockKernel(Finding finding, int callsBeforeSnapshot, VmConfig vm, Stop stop) {
         Runner withoutLayout = run.runner();
         VmConfig vmWithLayout;
         try {
@@ -133,13 +145,14 @@ public record FailurePages(KernelRun run) {
             withoutLayout.close();
             return StateTable.read(
                     finding,
-                    savedAfter,
+                    callsBeforeSnapshot,
                     new ShownKernel(withoutLayout, String.valueOf(e.getMessage())),
                     /* base= */ null,
                     stop);
         }
         try (Runner runner = new Runner(vmWithLayout)) {
-            return StateTable.read(finding, savedAfter, ShownKernel.of(runner, vmWithLayout), /* base= */ null, stop);
+            return StateTable.read(
+                    finding, callsBeforeSnapshot, ShownKernel.of(runner, vmWithLayout), /* base= */ null, stop);
         }
     }
 }

@@ -18,14 +18,16 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Turns a kernel's failures into counterexample files and test results.
+ * Turns a kernel's failures into counterexample files and test results. A {@link Finding} is a failure together with
+ * the test programs that cause it. It becomes a {@link Bug} once it is judged, for example as known or new.
  *
  * <p>A failure that may reveal a security bug of a released kernel is <em>withheld</em>: the report shows only its
- * title, and its file goes to a directory that only the user can read. Whether that applies depends on what is known
- * about the base, the kernel without the patch under test. So {@link #forBug} and {@link #forUnjudgedFailure} return
- * copies of this record with the right {@link Exposure} for a failure.
+ * title, and its file goes to a directory that only the user can read. The <em>base</em>, which is the kernel without
+ * the patch under test, counts as released.
  *
- * @param exposure decides which failures are withheld
+ * @param exposure how much a failure may reveal about released kernels, which decides whether it is withheld. This
+ *     differs from failure to failure, so {@link #forBug} and {@link #forUnjudgedFailure} return a copy of this record
+ *     with the right value
  */
 public record FailureReporter(KernelTarget target, Capabilities kernel, RunContext context, Exposure exposure) {
     /** The result of a bug that a search has found. Unless the bug is known, this writes its counterexample. */
@@ -38,7 +40,7 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
         return forBug(bug).result(name, bug);
     }
 
-    /** Returns a copy with the exposure of a bug that triage has judged. */
+    /** Returns a copy whose exposure suits this bug. */
     FailureReporter forBug(Bug bug) {
         return new FailureReporter(target, kernel, context, exposureOf(bug));
     }
@@ -56,11 +58,18 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
      * kernel, and so reveals nothing.
      */
     private Exposure exposureOf(Bug bug) {
+        // The bug counts as new, but the search for it on the base has left some doubt.
         boolean baseMayHaveRelatedBug = bug.isNew() && !bug.isNewAndRuledOutOnBase();
         if (bug.harmsBase() || baseMayHaveRelatedBug) {
+            // Always withheld, since the same program may trigger a security bug on the base.
             return Exposure.BUG_OF_BASE;
         }
-        return isCausedByPatch(bug) || bug.isBoundedCache() ? Exposure.NONE : Exposure.SAME_FAILURE;
+        // A "bounded cache" looked like a leak, but was only a cache filling up, which is no bug.
+        if (isCausedByPatch(bug) || bug.isBoundedCache()) {
+            return Exposure.NONE;
+        }
+        // A released kernel may fail in the same way. Withheld if such a failure may be a security bug.
+        return Exposure.SAME_FAILURE;
     }
 
     /** Whether the patch under test is shown to cause a bug. */
@@ -81,6 +90,7 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
             return written ? test.withDetail(Redaction.ADVICE + "\nwritten to " + file) : test;
         }
         if (!written) {
+            // There is no file, so put its contents into the result.
             return test.withDetail(cex(finding, file).print());
         }
         TestResult.Location firstLineOfFile =
@@ -98,8 +108,8 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
     }
 
     /**
-     * Returns a name for a failure's file: the first 60 characters of its title, and a hash that tells programs apart
-     * without revealing them.
+     * Returns the name of a failure's file, without an extension. The name has the first 60 characters of the failure's
+     * title, and a hash that tells programs apart without revealing them.
      */
     public static String baseFileName(Finding finding) {
         return String.format(

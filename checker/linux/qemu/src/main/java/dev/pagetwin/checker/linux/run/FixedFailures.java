@@ -13,8 +13,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Reports which failures of the base (the kernel without the patch) the patch has fixed. Searches, replays and litmus
- * tests collect the failures that only the base has shown, and pass them to {@link #report} when they end.
+ * Reports which failures of the base (the kernel without the patch) the patch has fixed. Each command collects the
+ * failures that only the base has shown, and passes them to {@link #report} when it ends. Each is a {@link Finding}: a
+ * failure together with the test programs that cause it.
  */
 record FixedFailures(KernelRun run) {
     /** Adds the confirmed fixes to the summary. Does nothing if the run has failed or was interrupted. */
@@ -36,10 +37,16 @@ record FixedFailures(KernelRun run) {
     }
 
     /**
-     * Returns a failure of the base, shrunk, if the patch fixes it, and otherwise null. The failure is fixed if the
-     * patched kernel does not have it, and if a judge with the two kernels swapped calls it new. The patched kernel
-     * must also run the program to its end, with the same results before the failure. Otherwise a patch that merely
-     * refuses the calls would count as a fix.
+     * Checks whether the patch fixes a failure of the base. Returns the failure with a minimised program if so, and
+     * otherwise null. A fix must meet three conditions:
+     *
+     * <ol>
+     *   <li>The patched kernel does not have the failure.
+     *   <li>Undoing the patch would count as a regression. The {@link Judge} decides whether a patch causes a failure,
+     *       so it is asked with the two kernels swapped.
+     *   <li>The patched kernel runs the program to its end, and has the same results as the base up to the failure.
+     *       Otherwise a patch that merely refuses the system calls would count as a fix.
+     * </ol>
      */
     private @Nullable Finding confirmFix(Finding baseFailure) {
         Runner unpatched = run.base();
@@ -54,16 +61,16 @@ record FixedFailures(KernelRun run) {
                 /* changedCode= */ new BitSet(),
                 run.knownSignatures(),
                 run.context().stop());
-        if (reversed.judge(baseFailure, /* shrink= */ true) instanceof Judgement.New fixed
-                && fixed.finding().completesAlikeOn(run.runner(), unpatched)) {
+        Judgement judgement = reversed.judge(baseFailure, /* shrink= */ true);
+        if (judgement instanceof Judgement.New fixed && fixed.finding().completesAlikeOn(run.runner(), unpatched)) {
             return fixed.finding();
         }
         return null;
     }
 
     /**
-     * Whether it proves a fix if the patched kernel passes the programs of this failure. It proves nothing if a program
-     * has a race or kills a process: any patch shifts the timing, so the bug may still be there.
+     * Whether the programs of a failure are fit to show a fix. They are not if one of them has a race or kills a
+     * process. Any patch shifts the timing, so such a program may pass although the bug is still there.
      */
     static boolean canShowFix(Finding finding) {
         return finding.programs().stream().noneMatch(program -> program.uses(Arg.RACE) || program.uses(Arg.KILL));
@@ -71,8 +78,8 @@ record FixedFailures(KernelRun run) {
 
     /** Whether the patched kernel has shown this failure of the base earlier in the run, or shows it now. */
     private boolean failsOnPatchedKernel(Finding baseFailure) {
-        return run.reportedBugs().stream()
-                        .anyMatch(bug -> bug.finding().failure().sameAs(baseFailure.failure()))
-                || baseFailure.reproduceOn(run.runner()) != null;
+        boolean hasFailedEarlier = run.reportedBugs().stream()
+                .anyMatch(bug -> bug.finding().failure().sameAs(baseFailure.failure()));
+        return hasFailedEarlier || baseFailure.reproduceOn(run.runner()) != null;
     }
 }

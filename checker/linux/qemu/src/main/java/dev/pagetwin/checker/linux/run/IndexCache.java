@@ -26,15 +26,22 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Provides the index of the base, which is the kernel without the patch under test. The index records which calls reach
- * each kernel function, so that {@link KernelSearch} can begin with those that reach the changed ones. Building it
- * takes a whole search of the base. It does not depend on the patch, so it is saved in the base's build directory.
+ * Loads or builds the <em>index</em>, which records the system calls that reach each kernel function. With the index,
+ * {@link KernelSearch} can begin with the calls that reach the functions that a patch changes.
+ *
+ * <p>The index describes the <em>base</em>, which is the kernel without the patch. Building it takes a whole search of
+ * the base. But it serves for any patch, so it is cached in the base's build directory.
  */
 record IndexCache(KernelRun run) {
     /** The share of the remaining progress bar that building the index takes. */
     private static final double INDEX_PROGRESS = 0.7;
 
-    /** Reads the base's index from the cache, or builds it. Returns null if there is no base. */
+    /**
+     * Reads the index from the cache, or builds it. Returns null if there is no base.
+     *
+     * @param budget how much work the search that builds the index may do
+     * @param counterexamples saved tests; the index also records which functions they reach
+     */
     @Nullable
     Index loadOrBuild(KernelSearch.TreeInputs tree, SearchBudget budget, List<KernelInput> counterexamples) {
         Runner base = run.base();
@@ -43,6 +50,7 @@ record IndexCache(KernelRun run) {
             return null;
         }
         Capabilities features = tree.baseFeatures().apply(run.features());
+        // A Campaign describes the kernels of a search. This search tests the base alone, with no patch.
         Campaign baseCampaign = new Campaign(vm.withChangedCode(new BitSet()), /* base= */ null, features, Patch.NONE);
         Store cache =
                 new Store(tree.kernels().baseOrPatched().directory(), baseCampaign, run.summary()::reportFileError);
@@ -67,17 +75,20 @@ record IndexCache(KernelRun run) {
             List<KernelFunction> functions,
             List<KernelInput> counterexamples,
             SearchBudget budget) {
-        // The index needs VMs of its own, since the run's VMs of the base report the code that this patch changes.
+        // Boot separate VMs. The run's own VMs of the base are set up to trace the code that this patch changes, and
+        // the index must not depend on the patch.
         try (VmPool vms = new VmPool(baseCampaign.vm())) {
             IndexBuilder builder = new IndexBuilder(
                     functions, run.context().progress(), run.context().stop());
+            // The corpus collects the results of the search.
             Corpus baseCorpus = new Corpus(
                     new Kernels(baseCampaign.kernel(), Patch.NONE, vms, /* base= */ null), /* indexing= */ true);
             Dice dice = new Dice(SearchSettings.DEFAULT_SEED);
+            // The states of memory in which the tests begin. Together they cover every valid pair of properties.
             List<StartState> starts = baseCorpus.validStartStates().covering(dice.split());
             run.releaseVms();
             OverallProgress.beginStage(run.context(), INDEX_PROGRESS);
-            SearchPlan plan = new SearchPlan(baseCorpus, starts, List.of(), counterexamples, dice);
+            SearchPlan plan = new SearchPlan(baseCorpus, starts, /* seeds= */ List.of(), counterexamples, dice);
             Engine engine = run.target().search().engine(baseCampaign, baseCorpus.kernels(), run.context());
             new Scheduler(baseCorpus, plan.forIndex()).run(engine, budget, builder);
             return builder.build(counterexamples.stream().map(KernelInput::name).toList());

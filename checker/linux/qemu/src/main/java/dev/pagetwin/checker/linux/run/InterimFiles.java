@@ -11,9 +11,15 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Saves failures while the search is still running, so that a run that is killed loses none. A failure is first written
- * as {@code NAME-unshrunk.cex}. Once it is shrunk and judged to be no known bug, {@code NAME-interim.cex} replaces that
- * file. {@link #deleteAndReturnRemaining} deletes these files after the final counterexamples have been written.
+ * Saves failures while the search is still running, so that none is lost if the run is killed. A failure has up to
+ * three files, one after the other:
+ *
+ * <ol>
+ *   <li>{@link #save} writes {@code NAME-unshrunk.cex} as soon as the failure is seen.
+ *   <li>{@link #found} replaces that by {@code NAME-interim.cex} once the failing program is shrunk, unless the failure
+ *       is a known bug.
+ *   <li>When the search ends, the caller writes the final counterexample, and calls {@link #deleteAndReturnRemaining}.
+ * </ol>
  */
 final class InterimFiles implements Bugs.Listener {
     private final FailureReporter failureReporter;
@@ -34,27 +40,35 @@ final class InterimFiles implements Bugs.Listener {
 
     @Override
     public void found(Bug bug) {
-        if (!bug.isKnown() && write(failureReporter.forBug(bug), bug.finding(), "-interim", shrunkFiles)) {
+        if (bug.isKnown()) {
+            return;
+        }
+        boolean wroteNewFile = write(failureReporter.forBug(bug), bug.finding(), "-interim", shrunkFiles);
+        if (wroteNewFile) {
             unshrunkFiles.removeIf(InterimFiles::delete);
         }
     }
 
     /**
-     * Deletes the temporary files, and returns those that stay.
+     * Deletes the temporary files, and returns the unshrunk files that are left.
      *
      * @param completed whether the search ended normally; otherwise the files of failures that were never shrunk stay
      */
     Set<Path> deleteAndReturnRemaining(boolean completed) {
         shrunkFiles.removeIf(InterimFiles::delete);
-        unshrunkFiles.removeIf(file -> completed && delete(file));
+        if (completed) {
+            unshrunkFiles.removeIf(InterimFiles::delete);
+        }
         return unshrunkFiles;
     }
 
-    /** Writes a failure, adds its file to {@code written}, and returns whether that is a new file. */
+    /** Writes a failure, and adds its file to {@code written}. Returns true if the write worked and the file is new. */
     private boolean write(FailureReporter reporter, Finding finding, String suffix, Set<Path> written) {
         Path file = reporter.path(finding, FailureReporter.baseFileName(finding) + suffix + Counterexamples.EXTENSION);
-        // A full disk is reported once, not for every failure.
-        hasEveryWriteSucceeded = hasEveryWriteSucceeded && reporter.write(finding, file);
+        // Stop trying after the first failed write, so that a full disk is reported only once.
+        if (hasEveryWriteSucceeded) {
+            hasEveryWriteSucceeded = reporter.write(finding, file);
+        }
         return hasEveryWriteSucceeded && written.add(file);
     }
 

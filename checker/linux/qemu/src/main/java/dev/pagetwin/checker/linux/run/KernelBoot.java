@@ -85,8 +85,8 @@ public final class KernelBoot {
         } catch (GuestException e) {
             summary.add(new GuestError("guest", e, context.stop().shouldStop()));
         } catch (Runner.Crash crash) {
-            // The kernel has crashed with no test call made. Add two results: the crash, and the fact that it has
-            // prevented the tests.
+            // The kernel has crashed outside a test program. Add two results: one for the crash, and one that says that
+            // the tests could not run.
             reportBootErrors(errorsOfBase, crash.bootErrors(), context, summary);
             BootCrash bootCrash = new BootCrash(crash.failure());
             summary.add(bootCrash);
@@ -96,12 +96,12 @@ public final class KernelBoot {
     }
 
     /**
-     * Reports the operations that have failed while the executor prepared the guest at boot, such as a write to a sysfs
-     * file. An operation that fails on the tested kernel but succeeds on the base is a regression. Returns whether such
-     * a regression fails the run. No tests should run then, since they would only show its consequences.
+     * Reports the errors that occurred while the executor prepared the guest at boot, such as a failed write to a sysfs
+     * file. An error that the tested kernel has and the base does not is a regression.
      *
      * @param errorsOfBase the errors at the boot of the base; null without a base
      * @param errors the errors at the boot of the tested kernel
+     * @return whether a regression fails the run. No tests should run then, since they would only show its consequences
      */
     private static boolean reportBootErrors(
             @Nullable List<ExecutorError> errorsOfBase,
@@ -124,7 +124,8 @@ public final class KernelBoot {
 
     /**
      * Checks that the kernel has accepted each {@code --set}, the option that writes a value to a file such as a
-     * sysctl. Also notes the versions of the tools, and whether the guest is slow to reset.
+     * sysctl. Also notes the versions of the tools, and whether the guest must reboot between tests because it cannot
+     * use VM snapshots.
      */
     private static void checkGuest(VmConfig vm, Runner runner, KernelSummary summary) {
         Map<Setting, String> errorBySetting = vm.refusedSettings(runner.vm());
@@ -194,14 +195,14 @@ public final class KernelBoot {
                 .toList();
     }
 
-    /** Chooses among the baselines that come with pagetwin for this kernel, the target's known-failure files. */
+    /** Returns the baselines to use, from those that come with pagetwin ({@code target.knownFailureFiles()}). */
     private static List<Path> defaultBaselineFiles(KernelTarget target, String release, KernelSummary summary) {
-        boolean hasUnpatchedKernel = target.base() != null;
-        if (hasUnpatchedKernel) {
+        boolean hasBase = target.base() != null;
+        if (hasBase) {
             return target.knownFailureFiles();
         }
-        // With no unpatched kernel to compare with, the baselines alone decide which failures are excused. So use only
-        // the files whose bugs are not fixed in this release, and name them in the summary.
+        // Without a base to compare with, any failure that a baseline lists counts as known. So leave out the files
+        // whose bugs are fixed in this release, and name the remaining files in the summary.
         List<Path> files = StockBaselines.unfixedIn(release, target.knownFailureFiles());
         String joinedNames =
                 files.stream().map(file -> String.valueOf(file.getFileName())).collect(Collectors.joining(", "));
@@ -232,7 +233,7 @@ public final class KernelBoot {
      */
     private static void reportMemoryOptions(VmConfig vm, Runner runner, KernelSummary summary) {
         if (MemoryOptions.areUsedBy(vm)) {
-            // Go to the state after the boot, with the default setup.
+            // Reset the guest to its state after boot, with the default settings.
             runner.reset(Call.of(CallType.SETUP));
             summary.note(Topic.GUEST, String.join(", ", MemoryOptions.describeActiveOptions(runner.vm())));
         }

@@ -17,19 +17,22 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the user's tests on several kernels, and prints for each litmus test one table of outcomes with a column for
- * each kernel. Designs (Java or C implementations that run on the model) can have columns too. This is
- * {@code linux run} with several {@code --kernel}, or with {@code --design}.
+ * Runs the user's tests on several kernels, and shows their results side by side. This is {@code linux run} with
+ * several {@code --kernel} options, or with {@code --design}.
  *
- * <p>No kernel serves as the unpatched base of another. Any kernel may be a released kernel. So each is judged alone,
- * and its possible security bugs are kept private.
+ * <p>Each litmus test (a short list of system calls) gets one table of the values that it has observed, with a column
+ * for each kernel. A <em>design</em>, which is Java or C code that runs in pagetwin's model of Linux, can have a column
+ * too.
+ *
+ * <p>The kernels are not treated as patched and unpatched versions of each other. Each is tested on its own. Any of
+ * them may be a released kernel, so possible security bugs are kept private.
  */
 public final class KernelComparison implements OpenKernel {
     /** The designs that get columns beside the kernels. */
     public interface DesignColumns {
         /**
-         * Runs tests, and adds their outcomes to the tables, which are keyed by the tests' names. Any caveats are
-         * returned as the conclusion of the run.
+         * Runs the tests on the designs, and adds the designs' columns to {@code tables}, which are keyed by test name.
+         * Returns the designs' test results.
          */
         AddedColumns addTo(Map<String, JointTable> tables, List<Litmus> tests, RunContext context);
     }
@@ -77,6 +80,7 @@ public final class KernelComparison implements OpenKernel {
         if (!designResult.summary().isEmpty()) {
             summary.note(Topic.NOTE, String.join(" ", designResult.summary()));
         }
+        // The conclusion of the designs' run holds its caveats, which are printed next to the PASS or FAIL.
         if (!designResult.conclusion().isEmpty()) {
             summary.addCaveat("on the model, " + designResult.conclusion());
         }
@@ -92,9 +96,11 @@ public final class KernelComparison implements OpenKernel {
             String name, KernelTarget target, UserTests tests, Map<String, JointTable> tables, RunContext context) {
         RunContext namedContext = context.withProgress(OverallProgress.restartedFor(context, name));
         KernelSummary summary = new KernelSummary();
-        // Each table of outcomes becomes this kernel's column in the joint table of its test.
-        summary.divertTables(table -> tables.computeIfAbsent(table.test().name(), test -> new JointTable())
-                .add(name, table));
+        // Keep the table of each litmus test out of this summary. Add it as a column to that test's joint table.
+        summary.divertTables(outcomes -> {
+            JointTable jointTable = tables.computeIfAbsent(outcomes.test().name(), testName -> new JointTable());
+            jointTable.add(name, outcomes);
+        });
         try {
             KernelBoot.bootAndRun(
                     target,

@@ -31,8 +31,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * base, to tell whether the failure is new. A file that passes is also run on the base, to tell whether the patch has
  * fixed something.
  *
- * <p>Some files record no failure, but a <em>behaviour change</em>: a value that differed between the two kernels in a
- * way that the specification allows.
+ * <p>Some files record a <em>behaviour change</em> in place of a failure. That is a value that differed between the two
+ * kernels, in a way that the specification allows.
  */
 public final class KernelReplay {
     private final KernelRun run;
@@ -71,19 +71,20 @@ public final class KernelReplay {
     }
 
     /**
-     * Replays and reports one input. If it passes, returns its failures on the base, which the series may have fixed.
+     * Replays and reports one input. If it passes, returns its failures on the base, which the patch may have fixed.
      */
     private List<Finding> replayInput(KernelInput input, boolean noFunctionalChange, Debugger debugger) {
-        // Measure the coverage of this input alone: an input that runs no changed code cannot show a fix.
+        // An input that runs no changed code cannot show a fix. To see what this input alone runs, clear the coverage
+        // for the replay, and add the earlier coverage back afterwards.
         BitSet ranEarlier = (BitSet) runner.coverage().clone();
         runner.coverage().clear();
-        Replayer.Result result = replayer.replay(input, Code.NONE);
+        Replayer.Result result = replayer.replay(input, /* wanted= */ Code.NONE);
         BitSet changedCode = runner.image().changedCode();
         boolean mayRunPatch = changedCode.isEmpty() || changedCode.intersects(runner.coverage());
         runner.coverage().or(ranEarlier);
 
-        // DIVERGED means that the replay has failed.
-        if (result.end() == ReplayEnd.DIVERGED) {
+        boolean failed = result.end() == ReplayEnd.DIVERGED;
+        if (failed) {
             Finding failing = reportFailures(input, result, debugger);
             debugger.stopForGdb(failing.programs(), failing.failure());
             return List.of();
@@ -113,14 +114,14 @@ public final class KernelReplay {
             return List.of();
         }
         return new Replayer(unpatched, /* base= */ null, run.features())
-                .replay(input, Code.NONE)
+                .replay(input, /* wanted= */ Code.NONE)
                 .failures();
     }
 
     /**
-     * Returns the calls and the kernel log of an input that has not failed. The text is empty if it could reveal a
-     * security bug. With a base, that is so if the input fails there in a way that must be withheld. Without a base, it
-     * is so if the failure that the file records is sensitive.
+     * Returns the calls and the kernel log of an input that has not failed. Returns an empty text if the calls could
+     * reveal a security bug. With a base, that depends on how the input fails on the base. Without a base, it depends
+     * on the failure that the file records.
      */
     private String listingUnlessSensitive(KernelInput input, List<Finding> baseFailures, Debugger debugger) {
         Failure recorded = input.recordedFailure();
@@ -133,17 +134,17 @@ public final class KernelReplay {
     }
 
     /**
-     * Judges and reports the failures of one replay, up to the first new failure. It goes on past known failures, since
-     * they must not hide a new failure. Failures after a new failure are mostly its consequences. Returns the new
-     * failure, or else the first failure.
+     * Reports the failures of one replay in order, and stops after the first that is not a known bug. Later failures
+     * are mostly its consequences. Returns that failure, or the first failure if all are known.
      */
     private Finding reportFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
+            // Decide whether the failure is known or new. If it comes from a race, add the kernel stacks of the race.
             Judgement judgement = run.judge().judge(finding, /* shrink= */ false);
             Bug bug = RaceStacks.withStacks(run.asBug(judgement.finding(), judgement), runner, context.stop());
             TestResult test = debugger.withKernelLog(run.failureReporter().resultWithoutFile(input.name(), bug), bug);
-            // If the program in the file shows nothing, the replay tries other delays for its races and other values of
-            // fail-nth. The failing program then differs from the file.
+            // If the file's program passes as written, the replayer varies the timing of its races and the allocation
+            // that fail-nth fails. So the program that has failed may differ from the file's program.
             boolean differsFromFile = input instanceof KernelInput.Calls calls
                     && !calls.cex().finding().programs().containsAll(finding.programs());
             if (differsFromFile) {

@@ -25,8 +25,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The state of one command on a booted kernel. {@link KernelBoot} creates this record and passes it to the command: a
- * search, a replay or the user's tests. The command adds results to the summary as it goes, so that a failure of QEMU
- * loses none. The collections in this record start empty, and the command fills them too.
+ * search, a replay or the user's tests. The command adds results to the summary as it goes, so that they survive if
+ * QEMU fails later. The collections in this record start empty, and the command fills them too.
  *
  * @param target the kernels to test, and the options of the command
  * @param summary receives the results and the lines of the report
@@ -38,10 +38,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param reportedBugs the bugs that have a result so far, known ones included
  * @param regressions the failures that the patch is shown to cause, by the name of their result
  * @param stateTables the cache of {@link FailurePages}: for a failure, the state of its program's pages after each call
- * @param samplePrograms the failing programs, and a few for each path through the patch. They later run on the base, to
- *     measure the coverage of the lines that the patch deletes
- * @param callsReachingPatch the tested calls that ran changed code, each given as the state after the call
- * @param ranOnBase the instructions of the base that count towards the coverage of deleted lines
+ * @param samplePrograms the failing programs, and a few programs for each path through the patch. Lines that the patch
+ *     deletes exist only in the base, so these programs later run there to measure the coverage of those lines
+ * @param callsReachingPatch the tested system calls that ran changed code. A call is represented by the {@link State}
+ *     after it, which includes the way to get there
+ * @param ranOnBase the base's instructions that have run, for the coverage of deleted lines
  */
 public record KernelRun(
         KernelTarget target,
@@ -60,33 +61,39 @@ public record KernelRun(
         BitSet ranOnBase) {
 
     /**
-     * The signatures that excuse a failure by themselves. Empty if there is a base, since the base then decides what is
-     * known.
+     * The signatures of the failures that count as known without any further test. Empty if there is a base, since a
+     * failure is then tried on the base instead.
      */
     Set<String> signaturesThatExcuseFailures() {
         return base == null ? knownSignatures.stream().map(Signature::toString).collect(Collectors.toSet()) : Set.of();
     }
 
-    /** Returns the reporter for failures that a released kernel may have too. It hides possible security bugs. */
+    /**
+     * Returns a reporter that assumes that a released kernel may have the same failures. It therefore keeps possible
+     * security bugs private.
+     */
     public FailureReporter failureReporter() {
         return new FailureReporter(target, features, context, Redaction.Exposure.SAME_FAILURE);
     }
 
-    /** The work that both runners have done so far; see {@link Runner#cost}. */
+    /** The work that both runners have done so far, counted in average system calls. */
     long cost() {
         return runner.cost() + (base == null ? 0 : base.cost());
     }
 
     /**
-     * Reports a bug that a search strategy has found, and writes its counterexample. A new bug is dropped if it is only
-     * a case of a bug that was reported earlier.
+     * Reports a bug that a search has found, and writes its counterexample. A new bug is dropped if it is only a
+     * special case of a bug that was reported earlier.
+     *
+     * @param strategy the kind of test that has found the bug, such as races
      */
     public void reportBug(Bug bug, String strategy) {
         boolean needsOwnResult = bug.isKnown() || reportedBugs.stream().noneMatch(seen -> seen.covers(bug));
         if (needsOwnResult) {
-            TestResult test =
-                    new FailurePages(this).withPageStates(failureReporter().resultWithCounterexample(bug), bug);
+            TestResult plainResult = failureReporter().resultWithCounterexample(bug);
+            TestResult test = new FailurePages(this).withPageStates(plainResult, bug);
             boolean withheld = failureReporter().forBug(bug).isWithheld(bug.finding());
+            // The attempts are the judge's log: repeating the failure, shrinking it, and trying it on the base.
             if (!bug.attempts().isEmpty()) {
                 summary.detailNote(Topic.TRIAGE, TriageLog.text(test.name(), bug.attempts(), withheld));
             }
@@ -98,7 +105,7 @@ public record KernelRun(
 
     /**
      * Counts all code that the base has run towards the coverage of deleted lines. Call this only after a command that
-     * ran the user's own programs on the base.
+     * has run the user's own programs on the base.
      */
     public void countBaseCoverage() {
         if (base != null) {
@@ -114,7 +121,10 @@ public record KernelRun(
         }
     }
 
-    /** Adds the result of a bug, and records it as a regression if the patch causes it and no baseline accepts it. */
+    /**
+     * Adds the result of a bug. If the patch causes the bug, also records it as a regression, unless the user's
+     * {@code --baseline} file lists it as accepted.
+     */
     void addBugResult(Bug bug, TestResult test) {
         summary.add(test);
         reportedBugs.add(bug);
@@ -125,7 +135,7 @@ public record KernelRun(
         }
     }
 
-    /** Returns the bug for a judged failure that was seen once. */
+    /** Makes a {@link Bug}, which is a group of like failures, from a single failure and the judge's decision on it. */
     Bug asBug(Finding finding, Judgement judgement) {
         return new Bug(finding.signature(), judgement, /* count= */ 1, judge.mayHarmBase(finding));
     }

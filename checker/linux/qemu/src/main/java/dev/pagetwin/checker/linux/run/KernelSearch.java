@@ -31,19 +31,20 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The search of {@code linux check} and {@code linux explore} on a booted kernel. This class only connects the parts:
+ * Searches a booted kernel for bugs, for {@code linux check} and {@code linux explore}. This class only connects the
+ * parts:
  *
  * <ol>
- *   <li>A {@link SearchPlan} has the strategies that generate test programs. For a check, {@link CheckPlanner} makes
- *       it.
- *   <li>A {@link Scheduler} hands the strategies' jobs to threads or to a cluster. The results collect in a
- *       {@link Corpus}.
- *   <li>{@link SearchDriver} decides when the search ends, and {@link Triage} judges its failures.
+ *   <li>A {@link SearchPlan} has the strategies that generate test programs, such as races or random programs. For
+ *       {@code check}, {@link CheckPlanner} makes the plan.
+ *   <li>A {@link Scheduler} hands these programs to threads or to a cluster. A {@link Corpus} collects the results.
+ *   <li>{@link SearchDriver} decides when the search ends, and {@link Triage} decides which failures are new.
  *   <li>{@link SearchReport} says what was tested.
  * </ol>
  *
- * <p>A <em>transition</em> is one system call made in one state of memory. The <em>base</em> is the kernel without the
- * patch under test.
+ * <p>A <em>transition</em> is one system call made in one state of memory. In a list, a transition is represented by
+ * the {@link State} after the call, which includes the way to get there. The <em>base</em> is the kernel without the
+ * patch under test. The budget of a search is counted in <em>steps</em>, each the work of an average call.
  */
 public final class KernelSearch {
 
@@ -54,8 +55,9 @@ public final class KernelSearch {
     private static final int NO_DEPTH = 0;
 
     /**
-     * The corpus ranks each transition by what it has discovered, with 0 as the best. The transitions up to this rank
-     * take each known path through the changed functions.
+     * The worst rank that {@link #keepSamples} accepts. The corpus ranks each transition by what it was the first to
+     * do. Ranks 0 to 2 mean a new path through the changed functions, or a known path with a new type of call or from a
+     * simpler state. Higher ranks mean only new details, such as other arguments.
      */
     private static final int MAX_SAMPLE_RANK = 2;
 
@@ -68,7 +70,7 @@ public final class KernelSearch {
      * @param changePolicy how differences in behaviour from the base are reported
      * @param needsMoreCoverage given the kernel instructions that have run, tells whether too few changed lines are
      *     covered
-     * @param firstTransitions transitions that are known to reach the patch, each given as the state after its call
+     * @param firstTransitions transitions that are known to reach the patch, and so should run first
      * @param changedSourceFunctions the names of the functions that the patch changes in the source
      */
     public record TreeInputs(
@@ -119,8 +121,8 @@ public final class KernelSearch {
      * Searches with the chosen strategies, within a budget. The failures go to the run's summary.
      *
      * @param tree null for a kernel image
-     * @return the transitions that ran changed code, each as the state after its call. A later search, for example on
-     *     a kernel with lockdep, can take them as its {@link TreeInputs#firstTransitions}
+     * @return the transitions that ran changed code. A later search, for example on a kernel with lockdep, can take
+     *     them as its {@link TreeInputs#firstTransitions}
      */
     public List<State> check(@Nullable TreeInputs tree) {
         List<KernelInput> counterexamples = run.target().counterexampleFiles().stream()
@@ -173,7 +175,8 @@ public final class KernelSearch {
     private void reportSkippedStrategies(Set<Strategy> chosen) {
         for (Strategy strategy : Strategy.values()) {
             if (!chosen.contains(strategy)) {
-                // The directed strategy runs even if it was not chosen, when a chosen strategy needs its transitions.
+                // A strategy may run although it was not chosen. Races, for example, start from the transitions that
+                // the directed strategy finds, so choosing races also runs that strategy.
                 String remark = SearchPlan.isRunInCheck(strategy, chosen) ? "; it only finds calls for the others" : "";
                 run.summary().note(Topic.SKIPPED, strategy + ", because of --strategy" + remark);
                 run.summary().addCaveat("only some strategies ran");
@@ -192,7 +195,7 @@ public final class KernelSearch {
         // Hand this thread's booted guests over to the threads of the search.
         run.releaseVms();
         OverallProgress.beginStage(context, SEARCH_PROGRESS);
-        // Null if a failure or an interrupt has ended the search.
+        // The differences from the base that were found; null if a failure or an interrupt has ended the search.
         Comparison comparison = driver.runToEnd(corpus, search.scheduler(), search.engine(), budget);
 
         reportHowSearchRan(search);
@@ -240,8 +243,8 @@ public final class KernelSearch {
     }
 
     /**
-     * Keeps a few programs for each path through the patch. These samples later run on the base, to measure the
-     * coverage of the lines that the patch deletes.
+     * Keeps a few programs for each path through the patch. Lines that the patch deletes exist only in the base, so
+     * these samples later run there to measure the coverage of those lines.
      */
     private void keepSamples(Corpus corpus) {
         for (Corpus.NovelTransition entry : corpus.novelTransitions()) {
@@ -251,9 +254,7 @@ public final class KernelSearch {
         }
     }
 
-    /**
-     * The transitions that ran changed code, with the most valuable first. Each is given as the state after its call.
-     */
+    /** The transitions that ran changed code and found something new, with the best rank first. */
     private static List<State> transitionsThatRanPatch(Corpus corpus) {
         return corpus.novelTransitions().stream()
                 .sorted(Comparator.comparingInt(Corpus.NovelTransition::rank))

@@ -25,9 +25,11 @@ public record KernelShrink(KernelRun run) {
     public static final String SHRUNK = "the shrunk counterexample fails from the initial state";
 
     /**
-     * Shrinks the failure of an input, and writes it under the name of {@code file}.
+     * Shrinks the failing program of a counterexample, and writes the result to the output directory.
      *
-     * @throws BadInput if the input has a behaviour change, or a regression while there is no base
+     * @param file where {@code input} was read from; the output gets the same file name
+     * @throws BadInput if the input records no failure, but only an allowed difference from the base; or if it records
+     *     a regression against the base, and there is no base
      */
     public void shrink(KernelInput.Calls input, Path file) {
         boolean hasBase = run.base() != null;
@@ -38,26 +40,29 @@ public record KernelShrink(KernelRun run) {
         if (recorded.kind() == Failure.Kind.REGRESSION && !hasBase) {
             throw new BadInput(input.name() + ": a regression needs --tree and --patch, to compare with the base");
         }
-        Replayer.Result replayed = new Replayer(run.runner(), run.base(), run.features()).replay(input, Code.NONE);
+        Replayer.Result replayed =
+                new Replayer(run.runner(), run.base(), run.features()).replay(input, /* wanted= */ Code.NONE);
         if (replayed.failures().isEmpty()) {
             run.summary().add(new NothingToShrink(new ReplayedFile(input.name(), replayed.end(), replayed.message())));
             return;
         }
         Finding original = replayed.failures().get(0);
         run.context().progress().at("shrinking", /* steps= */ 0, /* max= */ 0);
-        // With a base, the judge shrinks a failure while it finds out whether that is new.
+        // The judge decides whether a failure is new or known. With a base, it also shrinks the program on the way.
         Judgement judgement = run.judge().judge(original, /* shrink= */ hasBase);
         Finding shrunk = judgement.finding();
+        // The judge's shrinking is enough for a new failure, and for a failure that shows only in a comparison with the
+        // base. On other failures, such as known bugs, the judge spends little effort.
         boolean judgeHasShrunk = hasBase
                 && (judgement instanceof Judgement.New || original.failure().source() == Failure.Source.BASE);
         if (!judgeHasShrunk) {
-            // The judge hardly shrinks a known bug, but here the user has asked for that. Accept any smaller program.
+            // Shrink with full effort, even if the bug is known, and accept any smaller program that still fails.
             shrunk = Shrinker.shrink(
                     run.runner(),
                     run.features(),
                     run.context().stop(),
                     original,
-                    /* wanted= */ smaller -> true,
+                    /* isAcceptable= */ smaller -> true,
                     /* looksKnown= */ smaller -> false);
         }
         if (hasBase) {
@@ -77,23 +82,24 @@ public record KernelShrink(KernelRun run) {
         return "does not have this failure";
     }
 
-    /** Writes the shrunk counterexample under the file name of {@code input}, and reports how many calls are left. */
-    private void writeShrunk(Finding original, Finding shrunk, Judgement judgement, Path input) {
-        FailureReporter failures = run.failureReporter().forBug(run.asBug(shrunk, judgement));
-        boolean fromStdin = input.toString().equals("-");
+    /** Writes the shrunk counterexample under the name of {@code inputFile}, and reports how many calls are left. */
+    private void writeShrunk(Finding original, Finding shrunk, Judgement judgement, Path inputFile) {
+        // This reporter chooses a private directory if the failure may be a security bug.
+        FailureReporter reporter = run.failureReporter().forBug(run.asBug(shrunk, judgement));
+        boolean fromStdin = inputFile.toString().equals("-");
         String name = fromStdin
                 ? FailureReporter.baseFileName(shrunk) + Counterexamples.EXTENSION
-                : String.valueOf(input.getFileName());
-        Path output = failures.path(shrunk, name);
+                : String.valueOf(inputFile.getFileName());
+        Path output = reporter.path(shrunk, name);
         ShrunkFile evidence = new ShrunkFile(
                 output,
                 shrunk.program().calls().size(),
                 original.program().calls().size(),
-                failures.write(shrunk, output));
+                reporter.write(shrunk, output));
         run.summary().add(evidence);
         if (evidence.written()) {
             run.summary().note(Topic.SHRUNK, evidence.message());
-            run.summary().reportFile(output, failures.isWithheld(shrunk));
+            run.summary().reportFile(output, reporter.isWithheld(shrunk));
         }
     }
 }

@@ -12,13 +12,16 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A kernel image to test under QEMU, with the user's options. Each command boots it through {@link KernelBoot}, does
- * its work, and returns the report. For a source tree, the package {@code tree} builds the images and then describes
- * them with this record too.
+ * A kernel image to test under QEMU, with the user's options. There is a method for each command, such as {@code check}
+ * or {@code replay}. Each boots the image through {@link KernelBoot}, does its work, and returns the report.
  *
- * @param vm the guest of the kernel under test
- * @param base the guest of the kernel without the patch under test, or null; a failure that the base has too is not new
- * @param replayOptions the options that select this kernel, for the replay command
+ * <p>If the user gives a source tree and a patch, the package {@code tree} builds the images and runs the commands. It
+ * uses this record only to describe the images.
+ *
+ * @param vm the VM configuration for the kernel under test
+ * @param base the VM configuration for the kernel without the patch; null unless a patch to a source tree is tested
+ * @param replayOptions the command line options that select this kernel. A counterexample file quotes them in the
+ *     command that replays it
  * @param knownFailureFiles the files that list this kernel's known failures, used unless the user gives
  *     {@code --baseline}
  * @param counterexampleFiles the counterexamples that a check replays first
@@ -34,7 +37,7 @@ public record KernelTarget(
         boolean verbose,
         boolean failFast)
         implements WholeKernel {
-    /** Where possible security bugs go, unless the patch under test is shown to cause them. */
+    /** The directory for files that may reveal a security bug of a released kernel. Only the user can read it. */
     Path privateDirectory() {
         return search.cache().privateDirectory();
     }
@@ -46,18 +49,15 @@ public record KernelTarget(
         return runInNewGuests(context, command, /* passMessage= */ "").writeFileAndSummarise(context, verbose);
     }
 
+    /** Returns a session that runs the user's tests any number of times, and keeps the guests booted in between. */
     @Override
     public OpenKernel open() {
         Guests guests = new Guests();
         return new OpenKernel() {
             @Override
             public RunResult run(UserTests tests, RunContext context) {
-                return runOn(
-                                guests,
-                                context,
-                                run -> tests.run(run, /* treeContext= */ null, /* progressShare= */ 1),
-                                UserTests.PASSED)
-                        .resultWithMajorNotes();
+                Consumer<KernelRun> command = run -> tests.run(run, /* treeContext= */ null, /* progressShare= */ 1);
+                return runOn(guests, context, command, UserTests.PASSED).resultWithMajorNotes();
             }
 
             @Override
@@ -69,7 +69,6 @@ public record KernelTarget(
 
     @Override
     public RunResult explore(ExploreRequest request, RunContext context) {
-
         Consumer<KernelRun> command = run -> new KernelSearch(run).explore(request, ChangeResults.Policy.LENIENT);
         return runInNewGuests(context, command, /* passMessage= */ "").writeFileAndSummarise(context, verbose);
     }

@@ -31,7 +31,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Turns the outcomes of a litmus test into test results, after {@link LitmusRun} has run all its cases. It adds:
+ * Turns the runs of a litmus test into test results, after {@link LitmusRun} has made them. A litmus test is a short
+ * list of system calls. It has a <em>case</em> for each choice of its parameters, and the values that a run observes
+ * are its <em>outcome</em>. This class adds to the summary:
  *
  * <ol>
  *   <li>one result with the table of outcomes and the kernel log;
@@ -43,7 +45,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * then goes to a private file, and other details are left out.
  *
  * @param treeContext the kernels that were built for {@code --tree}; null for a kernel image
- * @param triage holds the failures of the runs
+ * @param triage holds the kernel failures that the runs have met, and knows which of them are new bugs
  * @param table the outcomes on the kernel under test, and on the kernel without the patch if there is one
  */
 record LitmusReporter(
@@ -64,9 +66,11 @@ record LitmusReporter(
         List<TestResult> unmetClaims = judgeUnmetClaims();
         TestResult verdict = bug == null ? verdictByOutcomes(unmetClaims) : verdictByBug(bug);
         TestResult detailed = verdict.withDetail(String.join("\n", detail(bug, skippedCases)));
+        // If several kernels are compared, the summary shows one joint table in place of each kernel's own table.
         boolean attachesTable = summary.showsTables() && !triage.hasPossibleSecurityBug();
         summary.addWithDetails(attachesTable ? detailed.withOutcomes(table.forReports()) : detailed);
-        // A new bug ends the runs early, so after a new bug only the claims that have definitely failed are reported.
+        // A new bug ends the runs early. An outcome that must occur may then be missing only because its run was never
+        // made. So after a new bug, report only the claims that have definitely failed.
         for (TestResult claim : unmetClaims) {
             if (bug == null || claim.isNewFailure()) {
                 summary.add(claim);
@@ -79,15 +83,18 @@ record LitmusReporter(
         }
     }
 
-    /** Returns a result for each unmet claim, with a run that breaks it unless that could reveal a security bug. */
+    /**
+     * Returns a result for each unmet claim. The result shows a run that breaks the claim, unless that could reveal a
+     * security bug.
+     */
     private List<TestResult> judgeUnmetClaims() {
         boolean showsCases = !triage.hasPossibleSecurityBug();
-        FailurePages pages = new FailurePages(run);
+        FailurePages pageStates = new FailurePages(run);
         List<TestResult> results = new ArrayList<>();
         for (UnmetClaim unmet : ClaimCheck.unmetIn(table, showsCases)) {
             TestResult result = LitmusVerdicts.judge(new OpenClaim(unmet));
             BreakingRun breaking = unmet.run();
-            results.add(showsCases && breaking != null ? pages.explainClaim(result, breaking) : result);
+            results.add(showsCases && breaking != null ? pageStates.explainClaim(result, breaking) : result);
         }
         return results;
     }
@@ -119,6 +126,7 @@ record LitmusReporter(
             lines.addAll(writePrivately(table.lines()));
         } else {
             lines.addAll(run.summary().showOrDivertTable(table));
+            // A witness describes a run that had an outcome that the test says must occur.
             ClaimCheck.witnessesIn(table).forEach(witness -> lines.addAll(Wrap.words("  - ", witness)));
         }
         List<String> whatWasTested =
@@ -127,6 +135,7 @@ record LitmusReporter(
             lines.addAll(Wrap.words("  - ", statement));
         }
         if (bug != null && !run.failureReporter().forBug(bug).isWithheld(bug.finding())) {
+            // For each race in the failing program, show the source lines at which the kernel was preempted.
             Finding finding = bug.finding();
             UserTests.TreeContext tree = treeContext;
             RaceSourceLines sourceLines = new RaceSourceLines(
@@ -179,7 +188,7 @@ record LitmusReporter(
     /** Reports whether the patched and the unpatched kernel have different outcomes. */
     private void addComparison() {
         UserTests.TreeContext tree = treeContext;
-        boolean strict = tree != null && tree.kernels().noFunctionalChange();
+        boolean changeFailsRun = tree != null && tree.kernels().noFunctionalChange();
         String change = table.describeDifferences();
         List<TestResult> changes = new ArrayList<>();
         if (!change.isEmpty()) {
@@ -187,14 +196,15 @@ record LitmusReporter(
                     "behaviour of " + test().name(),
                     test().name() + ": " + change,
                     "behaviour change in " + test().fileName(),
-                    strict)));
+                    changeFailsRun)));
         }
-        run.summary().addComparison(changes, strict);
+        run.summary().addComparison(changes, changeFailsRun);
     }
 
     /**
-     * Whether the numbers of runs must be left out. A line {@code any} in a test stands for every call, in a fixed
-     * order. So the number of runs before a possible security bug would tell which call has it.
+     * Whether the numbers of runs must be left out. A test can have the wildcard line {@code any}, which tries every
+     * system call in a fixed order. If such a test stops at a possible security bug, the number of runs would reveal
+     * which call triggers the bug.
      */
     private boolean mustHideRunCounts() {
         return test().hasAnyLine() && triage.hasPossibleSecurityBug();
