@@ -15,9 +15,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * plugin reads the kernel's frames, swap slots and mappings into a {@link GuestState}, which an
  * {@link InvariantChecker} checks.
  *
- * <p>Each invariant declares what it needs to know, and is checked only if a real kernel's state provides that.
+ * <p>An invariant is checked only if the plugin can read the part of the state that it needs, such as the swap slots.
  *
- * @param checkCounts for the name of each invariant, at how many places, such as frames, its precondition held
+ * @param checkCounts for the name of each invariant, how many times it was checked. Each frame, slot or mapping to
+ *     which the invariant applies counts once in each state
  * @param failure the first broken invariant, or null
  */
 public record StateChecks(
@@ -25,10 +26,13 @@ public record StateChecks(
     /** The result if no state was read. */
     static final StateChecks NONE = new StateChecks(Map.of(), /* failure= */ null);
 
-    /** The names of the invariants and monitors that are checked, each with the part of the state that it needs. */
+    /**
+     * The names of the invariants and monitors that are checked, each with the part of the state that it needs. A
+     * monitor is an invariant about the order of page table writes and TLB flushes.
+     */
     public static final Map<String, Part> PART_BY_INVARIANT = partsByInvariant();
 
-    /** Builds {@link #PART_BY_INVARIANT} from what each invariant and monitor declares that it needs of a kernel. */
+    /** Builds {@link #PART_BY_INVARIANT}. Each invariant and monitor declares its needs in {@code onKernels()}. */
     private static Map<String, Part> partsByInvariant() {
         Map<String, KernelCheck> declared = new HashMap<>();
         Invariants.ALL.forEach(invariant -> declared.put(invariant.name(), invariant.onKernels()));
@@ -56,19 +60,22 @@ public record StateChecks(
         };
     }
 
-    /** Checks the state after each call, up to the first failure. */
-    static StateChecks of(SortedMap<Integer, GuestState> states) {
-        Map<String, Long> reached = new HashMap<>();
-        for (Map.Entry<Integer, GuestState> state : states.entrySet()) {
-            Failure failure = new InvariantChecker(state.getValue(), state.getKey(), reached).check();
+    /** Checks the state after each call, up to the first failure. The key of a state is the number of that call. */
+    static StateChecks of(SortedMap<Integer, GuestState> stateByCall) {
+        // Each InvariantChecker adds to these counts.
+        Map<String, Long> counts = new HashMap<>();
+        for (Map.Entry<Integer, GuestState> state : stateByCall.entrySet()) {
+            Failure failure = new InvariantChecker(state.getValue(), state.getKey(), counts).check();
             if (failure != null) {
-                return new StateChecks(reached, failure);
+                return new StateChecks(counts, failure);
             }
         }
-        return new StateChecks(reached, /* failure= */ null);
+        return new StateChecks(counts, /* failure= */ null);
     }
 
-    /** Returns these results with the counts of checks that were made elsewhere. */
+    /**
+     * Returns a copy that also has the counts of other checks. An entry of {@code more} replaces one of the same name.
+     */
     StateChecks plus(Map<String, Long> more) {
         Map<String, Long> counts = new HashMap<>(checkCounts);
         counts.putAll(more);

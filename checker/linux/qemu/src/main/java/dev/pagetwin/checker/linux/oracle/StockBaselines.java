@@ -9,8 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds the committed baselines of stock kernels. A <i>baseline</i> is a file that lists known bugs, so that they are
- * not reported as new.
+ * Finds the baselines that pagetwin's repository has for stock kernels, which are Debian's released kernels. A
+ * <i>baseline</i> is a file that lists known bugs, so that they are not reported as new.
  *
  * <p>The file's name says where it applies. {@code 7.3.txt} has the bugs of the whole stable series 7.3, and
  * {@code before-7.3.9.txt} has those that 7.3.9 has fixed.
@@ -27,7 +27,12 @@ public final class StockBaselines {
         return Files.isDirectory(directory) ? Directories.filesBelow(directory) : List.of();
     }
 
-    /** The baselines of a kernel's stable series, also those whose bugs it may have fixed. */
+    /**
+     * The baselines of a kernel's stable series. For 7.3.10 that includes {@code before-7.3.9.txt}, which
+     * {@link #unfixedIn} can then remove.
+     *
+     * @param kernel a release or another name that contains the kernel's version
+     */
     public static List<Path> ofSeries(String kernel) {
         int[] version = version(kernel);
         return all().stream()
@@ -41,7 +46,7 @@ public final class StockBaselines {
     }
 
     /**
-     * Leaves out the baselines whose bugs a kernel has fixed, so that such a failure is new again.
+     * Leaves out the baselines whose bugs a release has fixed. If such a bug comes back, it is then reported as new.
      *
      * @param release as {@code uname -r} prints it
      */
@@ -59,7 +64,7 @@ public final class StockBaselines {
         return String.valueOf(file.getFileName());
     }
 
-    /** The three numbers of the first version in a text. A missing one is 0. */
+    /** The three numbers of the first version in a text. A missing number is 0, so {@code 7.3.txt} gives 7, 3, 0. */
     private static int[] version(String text) {
         int[] numbers = new int[3];
         Matcher version = VERSION.matcher(text);

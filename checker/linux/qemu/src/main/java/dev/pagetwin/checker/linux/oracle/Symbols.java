@@ -11,10 +11,11 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
-/** The names of a kernel's functions. */
+/** Turns the addresses of a kernel's code into function names, with the kernel's symbol table. */
 final class Symbols {
     private static final int ADDRESS_DIGITS = 16;
 
+    /** The name of each symbol, by its start address. */
     private final NavigableMap<Long, String> names = new TreeMap<>();
 
     /** Parses the text of {@code /proc/kallsyms}, which may be empty. */
@@ -30,7 +31,7 @@ final class Symbols {
         }
     }
 
-    /** Returns {@code function+0xoffset}, or the bare address. */
+    /** Describes a stack frame as {@code function+0xoffset}, or as the bare address if no symbol covers it. */
     String frame(long address) {
         // Kernel addresses have the top bit set.
         boolean inKernel = address < 0;
@@ -40,19 +41,25 @@ final class Symbols {
                 : symbol.getValue() + "+0x" + Long.toHexString(address - symbol.getKey());
     }
 
-    /** Returns the function at an address, without the suffix of a copy that the compiler has made. */
+    /**
+     * Returns the function at an address, without offset or compiler suffix: {@code foo.isra.0+0x1c} gives {@code foo}.
+     */
     String function(long address) {
         return frame(address).replaceFirst("[.+].*", "");
     }
 
-    /** Returns all functions in the order of their instructions. */
+    /**
+     * Returns all functions, sorted by the number of their first instruction. Each ends where the next symbol starts.
+     */
     List<KernelFunction> functions() {
         List<KernelFunction> functions = new ArrayList<>();
         names.forEach((start, name) -> {
             Long end = names.higherKey(start);
+            // Trace.instruction() numbers an instruction by its address divided by 4, cut to 24 bits. Leave out a
+            // symbol that is empty, or within which these numbers wrap around.
             if (end != null && Trace.instruction(start) < Trace.instruction(end)) {
-                functions.add(
-                        new KernelFunction(name.split("\\.", 2)[0], Trace.instruction(start), Trace.instruction(end)));
+                String withoutSuffix = name.split("\\.", 2)[0];
+                functions.add(new KernelFunction(withoutSuffix, Trace.instruction(start), Trace.instruction(end)));
             }
         });
         functions.sort(Comparator.comparingInt(KernelFunction::start));

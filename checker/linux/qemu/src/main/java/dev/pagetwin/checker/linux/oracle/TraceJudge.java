@@ -12,11 +12,12 @@ import java.util.WeakHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides for a {@link Runner} whether a run has failed, from the trace that the guest has reported. Three checks can
- * find a failure:
+ * Decides whether a test program has failed on a real kernel. A {@link Runner} runs the program in a VM, and gets a
+ * {@link Trace} with the result of each system call and the console's output. Three checks can find a failure in it:
  *
  * <ol>
- *   <li>{@link Outcome#judge} compares the results of the calls, and the kernel's state, with the specification.
+ *   <li>{@link Outcome#judge} looks for a <i>wrong value</i>: a call's result, or a part of the kernel's state, that
+ *       the specification does not allow.
  *   <li>{@link Crashes} looks for a crash on the console.
  *   <li>{@link Monitoring} looks for a <i>breach</i>: a broken rule for page tables and TLBs, such as
  *       break-before-make.
@@ -25,15 +26,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class TraceJudge {
     private final BootedVms vms;
 
-    /** The runner's coverage, to which each judged trace is added. */
+    /** The kernel instructions that have run. The runner owns this set, and each judged trace is added to it. */
     private final BitSet coverage;
 
-    /** The names of the rules for page tables and TLBs that were broken without known harm. */
+    /** The names of the broken page table and TLB rules that do no known harm. They ask for review, but fail no run. */
     private final Set<String> rulesForReview = new TreeSet<>();
 
     /**
-     * For the trace of each paused program, the calls that have passed already. The search tries hundreds of calls
-     * after the same pause, and only the new call has to be judged.
+     * A cache of the calls that have passed already, by the trace of a paused program. The search for bugs pauses a
+     * program, and tries hundreds of different next calls from there. With this cache, only the next call is judged.
      */
     private final Map<Trace, CallJudge.Prefix> judgedPrefixes = new WeakHashMap<>();
 
@@ -55,11 +56,14 @@ final class TraceJudge {
             Failure wrongValueWithCrashReport = wrongValue.withLaterCrash(crashOrBreach);
             return outcome.withOnlyFailure(wrongValueWithCrashReport).withFurtherFailures(List.of(crashOrBreach));
         }
-        // The crash becomes the only failure. It replaces a wrong value, if there is one.
+        // The crash or breach becomes the only failure. It replaces a wrong value, if there is one.
         return outcome.withOnlyFailure(crashOrBreach);
     }
 
-    /** If the kernel has stopped in the middle of the program, returns the first call that has no result. */
+    /**
+     * If the kernel has stopped in the middle of the program, returns the number (from 1) of the first call that has no
+     * result. Otherwise returns {@link Failure#NO_CALL}.
+     */
     private static int callToBlameForCrash(Program program, Outcome outcome) {
         Trace.End end = outcome.trace().end();
         boolean hasKernelStopped = end == Trace.End.STALLED || end == Trace.End.PANICKED;
@@ -87,12 +91,12 @@ final class TraceJudge {
     }
 
     /**
-     * Returns the crash in a trace, or else its first breach, or null. Also records the trace's coverage and its rules
-     * for review.
+     * Returns the crash in a trace, or else its first breach, or null. Also adds to {@link #coverage} and
+     * {@link #rulesForReview}.
      */
     private @Nullable Failure findCrashOrBreach(Trace trace, int callToBlame, Monitoring monitoring) {
         trace.addCoverageTo(coverage);
-        // symbols() may reset the VM, so the lambda delays it until a crash needs the function names of a stack.
+        // vms.symbols() may reset the VM. So it is inside a lambda, which runs only if a crash has a stack to print.
         Failure crash =
                 Crashes.find(trace, callToBlame, addresses -> vms.symbols().stack(addresses));
         rulesForReview.addAll(monitoring.rules().forReview());

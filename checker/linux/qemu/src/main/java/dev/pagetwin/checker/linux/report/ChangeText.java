@@ -11,8 +11,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Words a <em>behaviour change</em>: a difference from the kernel without the patch that the specification allows. To
- * see whether such a difference does harm later, the search <em>follows</em> it with chains of further calls.
+ * Describes a <em>behaviour change</em> for a report: a difference between the patched and the unpatched kernel that
+ * the specification allows.
+ *
+ * <p>A search finds such changes by trying system calls in many states of memory. One call in one state is a
+ * {@link Transition}. To see whether a change does harm later, the search <em>follows</em> it: it makes chains of
+ * further calls from the state after the change.
  */
 public final class ChangeText {
     private ChangeText() {}
@@ -23,15 +27,20 @@ public final class ChangeText {
                 + Phrases.count(change.transitions().size(), "transition");
     }
 
-    /** Describes a state, such as {@code after mlock, mremap in state folio=pmd}. */
+    /**
+     * Describes a state by its start state and the calls (its "moves") that were made from there, such as
+     * {@code after mlock, mremap in state folio=pmd}.
+     */
     private static String describeState(State state) {
         String calls = state.moves().stream().map(move -> move.type().text()).collect(Collectors.joining(", "));
         return (calls.isEmpty() ? "" : "after " + calls + " ") + "in state " + state.start();
     }
 
     /**
-     * Returns the lines that explain a behaviour change: the program that shows the change, the further observables
-     * (things that a program can see) that differ, and how far the search has followed the change.
+     * Returns the lines that explain a behaviour change: the program that shows it, the other observed values that
+     * differ too, and how far the search has followed the change.
+     *
+     * @param transitions all transitions of the search
      */
     public static List<String> details(Change change, List<Transition> transitions) {
         List<String> lines = new ArrayList<>(
@@ -47,7 +56,8 @@ public final class ChangeText {
     private static String describeFollowUp(Change change, List<Transition> transitions) {
         Set<State> statesWithChange =
                 change.transitions().stream().map(Transition::after).collect(Collectors.toSet());
-        // The transitions that continue from one of these states, and whose effect the search has checked.
+        // The transitions that come after one of these states, and whose effect the search has checked. Each is the end
+        // of one chain of further calls.
         List<Transition> later = transitions.stream()
                 .filter(transition ->
                         transition.wasEffectChecked() && callsSince(statesWithChange, transition.after()) > 0)
@@ -60,7 +70,7 @@ public final class ChangeText {
                 .max()
                 .orElseThrow();
         // If a later call has failed, the text omits "without harm", but does not mention the failure. That failure may
-        // be a bug of the base, or may be private.
+        // be a bug of the unpatched kernel, or a security bug that must not be published.
         String harm = later.stream().anyMatch(Transition::failed) ? "" : " without harm";
         return "followed" + harm + " by " + describeChains(later.size(), longest);
     }

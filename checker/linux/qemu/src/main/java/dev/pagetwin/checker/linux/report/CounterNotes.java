@@ -8,13 +8,18 @@ import dev.pagetwin.spec.monitor.HardwareRules;
 import java.util.List;
 
 /**
- * Words the notes that follow from the counters of a run, when {@link KernelSummary} makes its report. The
- * <em>executor</em> is the test program in the guest.
+ * Turns the statistics of a test run on a kernel into notes, which are lines of the report that {@link KernelSummary}
+ * makes. The <em>executor</em> is our program in the guest, which makes the system calls of the test programs.
  */
 public final class CounterNotes {
     private CounterNotes() {}
 
-    /** @param lateErrors the executor's errors that it did not already have in the first boot */
+    /**
+     * Adds all these notes to a summary.
+     *
+     * @param lateErrors the errors that the executor has had between test programs, except those that it had in the
+     *     first boot too
+     */
     static void addTo(KernelSummary summary, Statistics counters, List<String> lateErrors) {
         describeReviews(summary, counters);
         describeDetours(summary, counters);
@@ -23,6 +28,10 @@ public final class CounterNotes {
         describePromises(summary, counters);
     }
 
+    /**
+     * Notes the page table and TLB rules that the kernel has broken without known harm. They do not fail the run, but
+     * ask for review in a caveat: a remark on the line of the verdict.
+     */
     private static void describeReviews(KernelSummary summary, Statistics counters) {
         for (String rule : counters.group(CounterGroup.REVIEW).keySet()) {
             summary.note(Topic.REVIEW, HardwareRules.reviewNote(rule));
@@ -30,7 +39,10 @@ public final class CounterNotes {
         }
     }
 
-    /** Notes the calls for which the executor did not simply make one system call. */
+    /**
+     * Notes the <em>detours</em>: calls of a test program that the executor has changed, dropped, split or retried,
+     * instead of making one plain system call. The key of each counter is the explanation.
+     */
     private static void describeDetours(KernelSummary summary, Statistics counters) {
         counters.group(CounterGroup.DETOUR)
                 .forEach((note, calls) ->

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Words the notes of a {@link KernelSummary} on which changed lines of a patch have run. A <em>gap</em> is a group of
- * changed lines that never ran, with an explanation.
+ * Adds notes to the report of a run ({@link KernelSummary}) that say which changed lines of a patch have run. A
+ * <em>gap</em> is a group of changed lines that never ran, with an explanation.
  */
 public final class CoverageNotes {
     private CoverageNotes() {}
@@ -35,7 +35,7 @@ public final class CoverageNotes {
             summary.note(Topic.COVERAGE, "unknown, since the run ended at boot");
             return results;
         }
-        // An interrupted run has not got to all code, so it cannot say what never runs.
+        // An interrupted run might still have reached the remaining lines, so it reports no gaps.
         boolean interrupted = stop.shouldStop();
         CoverageReport report = interrupted ? withoutGaps(measured) : measured;
         TestResult coverageResult = VerdictTable.judge(new LineCoverage(gate, report));
@@ -49,6 +49,7 @@ public final class CoverageNotes {
                 : Stream.concat(results.stream(), Stream.of(coverageResult)).toList();
     }
 
+    /** A copy that keeps the status of each line, but lists no gaps. */
     private static CoverageReport withoutGaps(CoverageReport measured) {
         return new CoverageReport(measured.hunks(), /* gaps= */ List.of(), measured.knobs());
     }
@@ -56,28 +57,31 @@ public final class CoverageNotes {
     /**
      * Notes the changed lines that did not run, or that do not count towards the coverage.
      *
-     * <p>The terminal shows the gaps only if the run passes. If a test has failed, the search has ended early, so the
-     * gaps mean nothing. If the coverage is too low, the failing result of the coverage check already lists the gaps.
+     * <p>The terminal shows the gaps only if the run passes. Otherwise they are a {@link Relevance#DETAIL}, which only
+     * the report file has. A run can fail in two ways. If a test has failed, testing has ended early, so the gaps mean
+     * nothing. If the coverage is too low, the failing result of the coverage check already lists the gaps.
+     *
+     * @param passes whether enough lines have run, and no test has a new failure
      */
     private static void describeUntestedLines(
             KernelSummary summary, CoverageReport report, boolean passes, boolean interrupted) {
-        boolean passesInFull = passes && !interrupted;
-        if (passesInFull && !report.gaps().isEmpty() && report.count(Status.RAN) == 0) {
+        boolean passedUninterrupted = passes && !interrupted;
+        if (passedUninterrupted && !report.gaps().isEmpty() && report.count(Status.RAN) == 0) {
             summary.addCaveat("the patch is untested");
         }
         Relevance relevanceOfGaps = passes ? Relevance.THIS_RUN : Relevance.DETAIL;
         report.gaps().forEach(gap -> summary.addNote(new Note(Topic.UNTESTED, gap.text(), relevanceOfGaps)));
         report.places(Status.NOT_BUILT).forEach(place -> summary.note(Topic.UNTESTED, "not built, " + place));
-        if (passesInFull) {
+        if (passedUninterrupted) {
             CoverageAdvice.advice(report).forEach(advice -> summary.note(Topic.UNTESTED, advice));
         }
-        // Two kinds of lines do not count. A FOLDED line has no instruction of its own, although its condition ran. An
-        // EXEMPT line cannot run in this guest, whatever the program.
+        // Two kinds of lines do not count. A FOLDED line has no instruction of its own, although the condition that
+        // guards it has run. An EXEMPT line cannot run in this guest, whatever the test program.
         report.places(Status.FOLDED).forEach(place -> summary.note(Topic.UNCOUNTED, place));
         report.places(Status.EXEMPT).forEach(place -> summary.note(Topic.UNCOUNTED, place));
     }
 
-    /** Says that the series changes memory barriers, which a guest under QEMU cannot test. */
+    /** Notes that the patch changes memory barriers, which a guest under QEMU cannot test. */
     public static void reportChangedOrdering(KernelSummary summary, ChangedOrdering ordering) {
         summary.addCaveat(ordering.message());
         ordering.changes()

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** Lists the changed lines of one file for a {@link PatchPage}, each with a label that says whether it ran. */
+/**
+ * Builds the diff of one file for the HTML report on a patch ({@link PatchPage}). Each changed line gets a label that
+ * says whether it ran in the tests.
+ */
 final class DiffListing {
     /** The unchanged lines that are shown on either side of a hunk. */
     private static final int CONTEXT_LINES = 3;
@@ -25,7 +28,7 @@ final class DiffListing {
      * A line of the diff. The template reads the components by name.
      *
      * @param look the CSS class
-     * @param anchor the target of a link in the first line of a hunk; empty in other lines
+     * @param anchor in the first line of a hunk, the id to which links to the hunk point; empty in other lines
      */
     record DiffRow(String look, String anchor, String text) {}
 
@@ -40,7 +43,8 @@ final class DiffListing {
         int nextLine = Math.max(1, hunks.get(0).hunk().newFirst() - CONTEXT_LINES);
         for (HunkCoverage coverage : hunks) {
             Series.Hunk hunk = coverage.hunk();
-            // Collapse the lines between the contexts of two hunks, unless the marker would replace only a single line.
+            // Show CONTEXT_LINES after the previous hunk and before this one. Replace the lines between these by a row
+            // such as "12 unchanged lines", unless that would hide only a single line.
             int hiddenLines = hunk.newFirst() - nextLine - 2 * CONTEXT_LINES;
             if (hiddenLines > 1) {
                 rows.addAll(contextRows(nextLine, nextLine + CONTEXT_LINES, after));
@@ -72,12 +76,11 @@ final class DiffListing {
         for (int line = hunk.newFirst(); line <= hunk.newLast(); line++) {
             rows.add(addedRow(coverage, line, after));
         }
-        // In a hunk that only deletes code, a line that is not deleted belongs to the surrounding code.
-        boolean measuresSurroundings =
+        // Deleted lines can be measured only on the unpatched kernel. If that was not done for a hunk that only deletes
+        // code, its coverage has a neighbouring line in their place. An extra row shows whether that neighbour ran.
+        boolean measuresNeighbour =
                 coverage.onlyDeletes() && coverage.lines().stream().anyMatch(line -> !line.deleted());
-        if (measuresSurroundings) {
-            // The deleted lines were not measured on the unpatched kernel, so show the coverage of the code around
-            // them.
+        if (measuresNeighbour) {
             rows.add(new DiffRow(cssClassOfLeastTestedLine(coverage), /* anchor= */ "", "^ " + coverage.text()));
         }
         if (!rows.isEmpty()) {
@@ -99,6 +102,8 @@ final class DiffListing {
 
     private static DiffRow addedRow(HunkCoverage coverage, int number, List<String> file) {
         for (ChangedLine line : coverage.lines()) {
+            // If the hunk only deletes code, a measured line that is not deleted is just a neighbour, and gets no
+            // label.
             if (line.number() == number && !line.deleted() && !coverage.onlyDeletes()) {
                 return row(cssClass(line.status()), line.status().text(), number, "+", file);
             }
@@ -106,7 +111,7 @@ final class DiffListing {
         return row("added", /* label= */ "", number, "+", file);
     }
 
-    /** A line of a file, after its coverage label, its number and its sign in the diff. */
+    /** The row for one line of a file: its coverage label, its number, its sign in the diff, and its text. */
     private static DiffRow row(String cssClass, String label, int line, String sign, List<String> file) {
         return new DiffRow(
                 cssClass,
@@ -119,6 +124,7 @@ final class DiffListing {
     }
 
     static String cssClassOfLeastTestedLine(HunkCoverage hunk) {
+        // Status is declared with the worst first.
         Optional<Status> worst = hunk.lines().stream().map(ChangedLine::status).min(Comparator.naturalOrder());
         return worst.map(DiffListing::cssClass).orElse("context");
     }
@@ -127,11 +133,16 @@ final class DiffListing {
         return switch (status) {
             case RAN -> "ran";
             case NOT_BUILT, NEVER_RAN -> "untested";
+            // These lines do not count towards the coverage, so they look like unchanged lines.
             case FOLDED, EXEMPT -> "context";
         };
     }
 
-    /** Splits a file into lines. Its text has one character for each byte, and is decoded as UTF-8 first. */
+    /**
+     * Decodes a file as UTF-8, and splits it into lines. A final newline starts no further line.
+     *
+     * @param bytes the file's content, with one character for each byte
+     */
     private static List<String> lines(String bytes) {
         String text = new String(bytes.getBytes(ISO_8859_1), UTF_8).replaceFirst("\n\\z", "");
         return bytes.isEmpty() ? List.of() : List.of(text.split("\n", -1));

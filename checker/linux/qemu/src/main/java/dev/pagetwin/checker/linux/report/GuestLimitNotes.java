@@ -13,14 +13,14 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Words the notes of a {@link KernelSummary} on the kernel under test, and on what cannot be tested with it. */
+/** Adds notes to the report of a run ({@link KernelSummary}): which kernel was tested, and what it cannot test. */
 public final class GuestLimitNotes {
     /** The only page size with which arm64 selects {@code ARCH_WANTS_THP_SWAP}. */
     private static final int THP_SWAP_PAGE_SIZE = 4096;
 
     private GuestLimitNotes() {}
 
-    /** Names the kernel, and the limits of its page size. */
+    /** Names the kernel, and says what cannot be tested with its page size. */
     public static void nameKernel(KernelSummary summary, Capabilities kernel) {
         summary.note(
                 Topic.KERNEL, "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
@@ -34,6 +34,7 @@ public final class GuestLimitNotes {
 
     /** Adds a skipped result for each feature that this kernel lacks, and a note for each reason. */
     public static void reportMissingFeatures(KernelSummary summary, Capabilities kernel) {
+        // Each has the name of a skipped test, and as its message the reason for skipping it.
         List<UnmetNeeds> skips = new ArrayList<>();
         // The kernel saves the MTE tags of a swapped-out page in a kmalloc object. A leak of these objects shows only
         // if the kernel counts slab objects.
@@ -43,16 +44,23 @@ public final class GuestLimitNotes {
         kernel.missing()
                 .forEach((feature, reason) -> skips.add(new UnmetNeeds(feature.text(), List.of(reason.text()))));
         skips.forEach(summary::add);
-        Map<String, List<String>> byReason = new LinkedHashMap<>();
-        skips.forEach(skip -> byReason.computeIfAbsent(skip.message(), unused -> new ArrayList<>())
-                .add(skip.test()));
-        byReason.forEach(
+        Map<String, List<String>> testsByReason = new LinkedHashMap<>();
+        for (UnmetNeeds skip : skips) {
+            testsByReason
+                    .computeIfAbsent(skip.message(), unused -> new ArrayList<>())
+                    .add(skip.test());
+        }
+        testsByReason.forEach(
                 (reason, names) -> summary.backgroundNote(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
     }
 
-    /** Notes which checks of the TLB rules and of the page invariants cannot be made on this guest. */
+    /**
+     * Notes which checks of the kernel's internals cannot be made on this guest. Our QEMU plugin normally checks the
+     * architecture's rules for TLBs, and reads pages and swap slots so that their invariants can be checked.
+     */
     public static void reportMissingChecks(KernelSummary summary, VmConfig vm) {
         if (!vm.isMonitored()) {
+            // The user has turned these checks off.
             summary.note(Topic.SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
         } else if (vm.layout().equals(Layout.NONE)) {
             // The layout has the addresses and field offsets by which kernel structures are read. It is known only for
@@ -63,7 +71,10 @@ public final class GuestLimitNotes {
         }
     }
 
-    /** A part of the kernel's state cannot be read if the layout lacks a symbol or field that the part needs. */
+    /**
+     * Notes the parts of the kernel's state, such as swap slots, that cannot be read because the layout lacks a symbol
+     * or field.
+     */
     private static void reportUnreadableParts(KernelSummary summary, Layout layout) {
         List<Layout.Part> unreadable = Stream.of(Layout.Part.values())
                 .filter(part -> !layout.missing(part).isEmpty())

@@ -14,7 +14,8 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A kernel counterexample as {@code linux show --json} prints it. The names of the components are the JSON keys.
+ * A kernel counterexample ("cex"), which is a program of system calls that fails on a real kernel, as
+ * {@code linux show --json} prints it. The names of the components are the JSON keys.
  *
  * @param kernel the release on which the failure was found
  * @param replay the command that replays the counterexample
@@ -42,17 +43,28 @@ public record KernelCexJson(
                 FailureJson.of(cex.finding().failure()));
     }
 
+    /** One call. In the JSON, each argument is a key of its own beside {@code call}. */
     record CallJson(String call, @Json.Inline Map<String, Object> arguments) {
         static CallJson of(Call call) {
             Map<String, Object> arguments = new LinkedHashMap<>();
             for (Arg arg : call.type().args()) {
                 int value = call.get(arg);
-                arguments.put(arg.text(), arg.words().isEmpty() ? value : arg.text(value));
+                // An argument whose values have names, such as prot=ro, is written as text, and any other as a number.
+                boolean isNumeric = arg.words().isEmpty();
+                arguments.put(arg.text(), isNumeric ? value : arg.text(value));
             }
             return new CallJson(call.type().text(), arguments);
         }
     }
 
+    /**
+     * How the program fails.
+     *
+     * @param oracle the check that has noticed the failure, such as {@code crash} or {@code leak}
+     * @param call the number of the failing call, from 1; 0 if the failure belongs to no call
+     * @param value the wrong value that a process has seen; null for other failures
+     * @param detail further lines, such as the kernel's report with its stack
+     */
     record FailureJson(
             String oracle,
             String kind,
@@ -74,6 +86,12 @@ public record KernelCexJson(
         }
     }
 
+    /**
+     * A wrong value, such as a data byte, a tag or the result of a call.
+     *
+     * @param page the page with the value, counted from the first page that the call names
+     * @param allowed the values that the specification allows instead of {@code found}
+     */
     record MismatchJson(String kind, int page, int granule, long found, List<Long> allowed) {
         static MismatchJson of(Violation.Mismatch value) {
             return new MismatchJson(

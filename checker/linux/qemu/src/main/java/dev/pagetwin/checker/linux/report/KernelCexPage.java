@@ -21,20 +21,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Renders the HTML report of a kernel counterexample, which is a failing program of system calls. The page has the
- * failure, a table with a row for each call and the VMAs and pages that it changed, and the kernel's stack. It is
- * self-contained and has no script.
+ * Renders the HTML report of a kernel counterexample, which is a failing program of system calls. The report has the
+ * failure, a table of the program's steps, and the kernel's stack. A <i>step</i> is one call, or several calls that
+ * race. Its row shows the VMAs and memory pages that it has changed. The report is self-contained and has no script.
  *
  * <p>This class fills a map for the template {@code kernel-cex.mustache}, which reads the keys of the map and the
- * components of the private records by name.
+ * components of the private records by name. The <i>base</i> is the kernel without the patch under test.
  */
 public final class KernelCexPage {
 
     /**
-     * A row of the table: one call, or calls that race.
+     * The row of the table for one step.
      *
-     * @param lines the pages that the step has changed
-     * @param firstDifference whether the kernels with and without the patch first differ after this step
+     * @param remarks the changes to VMAs, or why no memory pages are listed
+     * @param lines the memory pages that the step has changed
+     * @param firstDifference whether the patched kernel and the base first differ after this step
      */
     private record StepRow(
             List<CallLine> calls,
@@ -52,7 +53,13 @@ public final class KernelCexPage {
      */
     private record CallLine(int n, String call, boolean racing, boolean here) {}
 
-    /** An event that led to a broken TLB rule, with the page table entry after it, and what the TLB may then hold. */
+    /**
+     * An event, such as a store to a PTE or a TLB flush, that has led to a broken TLB rule.
+     *
+     * @param what the description of the event
+     * @param table the translation that the page table has after the event
+     * @param held the translations that a TLB may then hold
+     */
     private record EventRow(String what, String table, List<TlbLine> held) {}
 
     private record TlbLine(String text, boolean stale) {}
@@ -62,7 +69,7 @@ public final class KernelCexPage {
     private KernelCexPage() {}
 
     /**
-     * Renders the page of a counterexample file, which has no state of pages.
+     * Renders the report of a counterexample file without running it, so the table shows no memory pages.
      *
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
@@ -75,77 +82,82 @@ public final class KernelCexPage {
     }
 
     /**
-     * Renders the page of a failure that has just run.
+     * Renders the report of a counterexample that has just run.
      *
-     * @param patch the title of the series under test, or empty
+     * @param patch the title of the patch series under test, or empty
+     * @param table the state of the memory pages after each step, as read from the kernel
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
     public static String html(KernelCex cex, String patch, StateTable table) {
-        return render(model(cex, patch, table), cex.replay());
+        return render(templateValues(cex, patch, table), cex.replay());
     }
 
     /**
-     * Renders the page of a run that breaks a claim (an assertion) of a litmus test. This run has no counterexample
-     * file to replay.
+     * Renders the report of a run that breaks a <i>claim</i>, an assertion in a litmus test (a short hand-written
+     * test). Such a run has no counterexample file, so the report has no command to replay it.
      *
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
     public static String ofClaim(KernelCex run, String patch, StateTable table) {
-        return render(model(run, patch, table), /* replay= */ "");
+        return render(templateValues(run, patch, table), /* replay= */ "");
     }
 
-    private static String render(Map<String, Object> model, String replay) {
-        model.put("replay", replay);
-        return Templates.page(KernelCexPage.class, "kernel-cex", model, "");
+    private static String render(Map<String, Object> values, String replay) {
+        values.put("replay", replay);
+        return Templates.page(KernelCexPage.class, "kernel-cex", values, /* script= */ "");
     }
 
-    private static Map<String, Object> model(KernelCex cex, String patch, StateTable table) {
+    private static Map<String, Object> templateValues(KernelCex cex, String patch, StateTable table) {
         Program program = cex.finding().program();
         Failure failure = cex.finding().failure();
+        // The wrong value that a process has seen; null for other failures, such as a crash.
         Violation.Mismatch mismatch = failure.mismatch();
-        Map<String, Object> model = new HashMap<>();
-        model.put("title", patch.isEmpty() ? KernelCexText.title(cex) : patch + ": " + failure.title());
-        model.put("kernel", patch.isEmpty() ? "" : KernelCexText.kernelName(cex));
-        model.put("verdict", failure.text());
-        model.put("rationale", failure.rationale());
-        model.put("found", mismatch == null ? "" : KernelCexText.formatValue(mismatch, mismatch.found()));
-        model.put("expected", mismatch == null ? "" : expected(mismatch));
-        model.put("advice", failure.mayBeSecurityBug() ? KernelCexText.SECURITY_ADVICE : "");
-        model.put(
+        Map<String, Object> values = new HashMap<>();
+        values.put("title", patch.isEmpty() ? KernelCexText.title(cex) : patch + ": " + failure.title());
+        values.put("kernel", patch.isEmpty() ? "" : KernelCexText.kernelName(cex));
+        values.put("verdict", failure.text());
+        values.put("rationale", failure.rationale());
+        values.put("found", mismatch == null ? "" : KernelCexText.formatValue(mismatch, mismatch.found()));
+        values.put("expected", mismatch == null ? "" : expected(mismatch));
+        values.put("advice", failure.mayBeSecurityBug() ? KernelCexText.SECURITY_ADVICE : "");
+        // The programs that must run before the failing one, in the same boot.
+        values.put(
                 "earlier",
                 cex.finding().earlier().stream().map(Program::toString).toList());
-        model.put("setup", program.setup().toString());
-        putTable(model, table, program);
-        model.put("steps", steps(program, failure.call(), table));
+        values.put("setup", program.setup().toString());
+        putTable(values, table, program);
+        values.put("steps", steps(program, failure.call(), table));
         List<EventRow> events = BreachReport.events(failure.detail()).stream()
                 .map(KernelCexPage::row)
                 .toList();
-        model.put("hasEvents", !events.isEmpty());
-        model.put("events", events);
-        model.put("hasStack", !failure.fullDetail().isEmpty());
-        model.put("stack", failure.fullDetail().replace('\t', ' ').lines().toList());
+        values.put("hasEvents", !events.isEmpty());
+        values.put("events", events);
+        values.put("hasStack", !failure.fullDetail().isEmpty());
+        values.put("stack", failure.fullDetail().replace('\t', ' ').lines().toList());
         List<LegendEntry> legend = new ArrayList<>();
         KernelCexText.legend(program).forEach((term, meaning) -> legend.add(new LegendEntry(term, meaning)));
-        model.put("legend", legend);
+        values.put("legend", legend);
 
-        return model;
+        return values;
     }
 
-    /** Adds the values that lay out the table of pages. */
-    private static void putTable(Map<String, Object> model, StateTable table, Program program) {
-        model.put("hasPages", !table.steps().isEmpty());
-        model.put("hasBase", table.hasBase() && !table.steps().isEmpty());
-        model.put("timed", program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH) || program.uses(Arg.KILL));
-        model.put(
+    /** Adds the values that lay out the table of steps. */
+    private static void putTable(Map<String, Object> values, StateTable table, Program program) {
+        values.put("hasPages", !table.steps().isEmpty());
+        values.put("hasBase", table.hasBase() && !table.steps().isEmpty());
+        // Whether the program depends on timing: it has a race, an injected allocation failure or a SIGKILL.
+        values.put("timed", program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH) || program.uses(Arg.KILL));
+        values.put(
                 "columns",
                 Stream.of(PageField.Group.values()).map(PageField.Group::title).toList());
-        // One column names the pages, and with a base another names the kernel.
+        // One column names the memory pages. If the base was read too, a second column says which kernel a line is
+        // about.
         int labelColumns = table.hasBase() ? 2 : 1;
-        model.put("width", PageField.Group.values().length + labelColumns);
-        model.put("differingCall", table.firstDifferingCall());
-        // Names the call at which reading the pages has stopped; empty if it has not.
-        model.put("gap", table.whereReadingStopped());
-        model.put("notes", table.notes());
+        values.put("width", PageField.Group.values().length + labelColumns);
+        values.put("differingCall", table.firstDifferingCall());
+        // A sentence that says from which call on the pages could not be read; empty if they were read to the end.
+        values.put("gap", table.whereReadingStopped());
+        values.put("notes", table.notes());
     }
 
     /** The row of an event. A translation that the page table does not have is stale. */

@@ -24,11 +24,14 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The finished report of a command on a kernel, and its rendering as text, JSON and HTML. {@link KernelSummary}
- * collects its contents during the run, and the command then prints one of these results:
+ * The finished report of a command that tests a real kernel, and its rendering as text, JSON and HTML.
+ * {@link KernelSummary} collects the contents during the run. The text consists of {@link Note}s, which are grouped
+ * into one <em>row</em> for each {@link Topic}. It has a complete form, and a brief form that leaves out details.
+ *
+ * <p>The command prints the result of one of these methods:
  *
  * <ul>
- *   <li>{@link #writeFileAndSummarise} writes the complete report to a file, and gives the terminal a brief form;
+ *   <li>{@link #writeFileAndSummarise} writes the complete form to a file, and gives the terminal the brief form;
  *   <li>{@link #resultWithAllNotes} and {@link #resultWithMajorNotes} write no file, and give the terminal the notes.
  * </ul>
  *
@@ -37,8 +40,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param patchTitle the title of the series; empty without one
  * @param tests the results, which alone decide the verdict
- * @param behaviourChanges the changes that do not fail the run. They are also in {@code tests}. Null if nothing was
- *     compared with the base
+ * @param behaviourChanges those of the {@code tests} that report a behaviour change without failing the run; null if
+ *     nothing was compared with the base
  * @param caveats remarks for the verdict's line that do not fail the run, such as {@code 2 new warnings}
  * @param coverage which changed lines have run; null without a series
  * @param search the description of the search for failures; null if the command made no search
@@ -61,7 +64,8 @@ public record KernelReport(
         THIS_RUN,
 
         /**
-         * A bug of the base, or a limit that does not depend on the patch. The terminal omits it if a series passes.
+         * A bug of the base, or a limit of the test that would apply to any patch. The terminal omits such a note if a
+         * series passes.
          */
         BACKGROUND,
 
@@ -77,11 +81,11 @@ public record KernelReport(
     }
 
     /**
-     * The description of a search.
+     * The description of a search for failures.
      *
-     * @param extent how much it has tested, such as {@code 900 transitions, 80 schedules}
-     * @param json makes its part of the JSON report
-     * @param matrix makes the data of its tables in the HTML report
+     * @param extent how much was tested, as text for the user, such as {@code 900 transitions, 80 schedules}
+     * @param json makes the search's part of the JSON report
+     * @param matrix makes the data for the search's tables in the HTML report
      */
     public record SearchDescription(String extent, Supplier<Record> json, Supplier<Record> matrix) {}
 
@@ -132,20 +136,21 @@ public record KernelReport(
     }
 
     /**
-     * Returns the result of a command that prints the result of every test itself, and writes no report file. The row
-     * of behaviour changes is left empty.
+     * Returns the result for a command that writes no report file, and that prints each test's result itself. The text
+     * therefore has all notes except those that would repeat the tests: the behaviour changes and the tests' own
+     * output.
      */
     public RunResult resultWithAllNotes() {
         NoteRows rows = NoteRows.complete(notes);
         List<String> lines = rows.linesWithoutChanges();
-        // Drop the first row, which has the details of the user's tests.
+        // The row OUTPUT, which has the output of the user's tests, comes first. Drop its lines.
         int outputLines = rows.row(Topic.OUTPUT).size();
         return toResult(lines.subList(outputLines, lines.size()));
     }
 
     /**
-     * Returns the result of {@code linux run}. It is like {@link #resultWithAllNotes}, but has no search, and no notes
-     * of relevance {@link Relevance#DETAIL}.
+     * Returns the result for the command {@code linux run}. It is like {@link #resultWithAllNotes}, but without the
+     * description of the search, and without notes of relevance {@link Relevance#DETAIL}.
      */
     public RunResult resultWithMajorNotes() {
         List<Note> majorNotes = notes.stream().filter(Note::isInBriefForm).toList();

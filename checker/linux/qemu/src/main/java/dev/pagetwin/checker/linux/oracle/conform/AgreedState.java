@@ -12,15 +12,19 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A state in which Linux and the model show the same pages. These states are the nodes of a {@link Conformance} search.
+ * A state in which Linux and the model agree about every compared page. A {@link Conformance} search makes the same
+ * system calls on both, and these states are its nodes.
  *
- * @param calls the calls that lead to it
- * @param memory the VMAs, as the specification of system calls predicts them. They tell which calls are defined
+ * @param calls the calls that lead to this state
+ * @param memory the VMAs that the specification predicts. They decide whether the behaviour of a further call is
+ *     defined
  * @param pages the compared pages, as Linux shows them
- * @param modelStates the states of the model that show the same pages
- * @param ignoredFlags the minor flags (the contiguous bit and the dirty bits) in which the two sides have differed
- *     after an earlier call. They are no longer compared
- * @param limitsMet the known shortcomings of the model that these calls have run into. They may explain a mismatch
+ * @param modelStates all states of the model that have these pages. There can be several, since the model allows a call
+ *     to end in several ways
+ * @param ignoredFlags the flags that are no longer compared, because Linux and the model have differed in them after an
+ *     earlier call. Only the contiguous bit and the dirty bits can be ignored
+ * @param limitsMet the known shortcomings of the model that these calls have run into. They may explain a later
+ *     difference from Linux
  */
 record AgreedState(
         List<Call> calls,
@@ -33,10 +37,10 @@ record AgreedState(
     static final Set<Flag> DIRTY_BITS = Set.of(Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
 
     /**
-     * What makes two states the same, so that the search visits only one of them. Pins and the holes of the file affect
-     * later calls, but do not show in any page's state.
+     * The key by which the search recognises a state that it has visited before. Besides pages and VMAs, the key has
+     * the file's holes and the pins, because these affect later calls although they show in no page's state.
      *
-     * @param holes for each offset of the mapped file, whether the file has nothing there
+     * @param holes for each offset of the one file that the calls can map, whether the file has a hole there
      * @param pins the number of pins on pages, as by {@code pin_user_pages()}, in all processes
      */
     record Identity(List<AbstractPage> pages, List<Vma> vmas, List<Boolean> holes, int pins) {}
@@ -66,8 +70,8 @@ record AgreedState(
         List<Boolean> holes = sample.bounds().offsetIds().stream()
                 .map(offset -> !sample.file().entries().has(offset))
                 .toList();
-        // Dirty bits would multiply the states. They are kept only for a lazyfree page (MADV_FREE), where they
-        // decide whether reclaim discards the page.
+        // Drop the dirty bits, which would multiply the number of distinct states. Only a lazyfree page (MADV_FREE)
+        // keeps its dirty bits, because they decide whether reclaim discards it.
         List<AbstractPage> pagesWithoutDirtyBits = pages.stream()
                 .map(page -> page.folio() == AbstractPage.Backing.LAZYFREE ? page : page.without(DIRTY_BITS))
                 .toList();

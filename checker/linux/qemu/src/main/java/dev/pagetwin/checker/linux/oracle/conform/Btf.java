@@ -13,9 +13,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Reads the structures and enumerations from a kernel's BPF Type Format data, {@code /sys/kernel/btf/vmlinux}. The
  * kernel's {@code Documentation/bpf/btf.rst} defines the format.
  *
- * <p>The data has a header, a list of types and a table of names. Each type is three 32-bit words. The first is the
- * offset of its name, the second holds its kind and its number of items, and the third is its size. Its items follow
- * it. A member of a structure is three words (name, type id, offset in bits), and an enumerator is two (name, value).
+ * <p>The data has a header, a list of types and a table of names. The list is made of these records of 32-bit words:
+ *
+ * <ul>
+ *   <li>a type: name, info (its kind and its number of items), size. Its items, such as members, follow it directly;
+ *   <li>a member of a structure or union: name, type id, offset in bits;
+ *   <li>an enumerator: name, value.
+ * </ul>
+ *
+ * <p>Each name is an offset into the table of names.
  */
 final class Btf {
     private static final short MAGIC = (short) 0xeb9f;
@@ -68,6 +74,7 @@ final class Btf {
                     + switch (kind) {
                         case INT, VARIABLE, DECLARATION_TAG -> Integer.BYTES;
                         case ARRAY -> 3 * Integer.BYTES;
+                        // The items of the other kinds here happen to be as large as a member or an enumerator.
                         case STRUCT, UNION, SECTION, ENUM64 -> count * MEMBER_BYTES;
                         case ENUM, PROTOTYPE -> count * ENUMERATOR_BYTES;
                         default -> 0;
@@ -78,7 +85,7 @@ final class Btf {
     private final ByteBuffer data;
     private final int namesStart;
 
-    /** The type with id 1 comes first. */
+    /** All types. Type ids start at 1, so the type with id n is at index n - 1. */
     private final List<Type> types = new ArrayList<>();
 
     private final Map<String, Type> structs = new HashMap<>();
@@ -89,7 +96,7 @@ final class Btf {
         this.namesStart = namesStart;
     }
 
-    /** @throws Unsupported if the bytes are no little-endian BTF */
+    /** @throws Unsupported if the bytes are not little-endian BTF */
     static Btf parse(byte[] bytes) {
         ByteBuffer data = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         if (bytes.length < MIN_HEADER_BYTES || data.getShort(0) != MAGIC) {
@@ -101,7 +108,8 @@ final class Btf {
         int at = headerEnd + data.getInt(TYPES_START_FIELD);
         int end = at + data.getInt(TYPES_LENGTH_FIELD);
         while (at < end) {
-            at = btf.addType(at).end();
+            Type type = btf.addType(at);
+            at = type.end();
         }
         return btf;
     }
@@ -124,10 +132,10 @@ final class Btf {
         return type;
     }
 
-    /** The name of the type, member or enumerator whose record starts here. */
-    private String name(int record) {
+    /** The name of the type, member or enumerator whose record starts at this position. */
+    private String name(int recordStart) {
         StringBuilder name = new StringBuilder();
-        for (int at = namesStart + data.getInt(record); data.get(at) != 0; at++) {
+        for (int at = namesStart + data.getInt(recordStart); data.get(at) != 0; at++) {
             name.append((char) data.get(at));
         }
         return name.toString();

@@ -29,6 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       explain the whole sequence of calls, and not only each change by itself.
  *   <li>If no end state agrees, that is a {@link Mismatch}.
  * </ol>
+ *
+ * <p>The comparison also records which <i>arrows</i> Linux has taken. An arrow is a change of a page's state, as drawn
+ * in the model's state diagrams.
  */
 final class CallComparer {
     /** Makes calls on the real kernel, and returns the states of its pages. */
@@ -52,8 +55,9 @@ final class CallComparer {
     }
 
     /**
-     * Makes a call on both sides, and returns the state after it. Returns null if the call is not defined in this
-     * state, if the model lacks it, or if the two sides differ in more than minor flags.
+     * Makes a call on Linux and on the model, and returns the state after it. Returns null if the call is not defined
+     * in this state, if the model lacks it, or if the results differ in more than the <i>minor flags</i>: the
+     * contiguous bit and the dirty bits.
      */
     @Nullable
     AgreedState compare(WorkloadModel model, AgreedState before, Call call) {
@@ -63,8 +67,8 @@ final class CallComparer {
             return null;
         }
         WorkloadModel.Ends ends = model.possibleEndsOf(before.modelStates(), call);
-        boolean modelLacksCall =
-                ends.sureArrowsByEndState().isEmpty() && !ends.missingFeatures().isEmpty();
+        Set<WorkloadModel.State> endStates = ends.sureArrowsByEndState().keySet();
+        boolean modelLacksCall = endStates.isEmpty() && !ends.missingFeatures().isEmpty();
         if (modelLacksCall) {
             results.missingFeatures.addAll(ends.missingFeatures());
             return null;
@@ -78,15 +82,17 @@ final class CallComparer {
         results.inLinux.add(before.pages(), call, linuxPages);
 
         Map<List<AbstractPage>, Set<WorkloadModel.State>> modelEnds =
-                endStatesByPages(model, ends, before.ignoredFlags());
+                groupByPages(model, endStates, before.ignoredFlags());
         modelEnds.keySet().forEach(modelPages -> results.inModel.add(before.pages(), call, modelPages));
         Set<WorkloadModel.State> agreeing = modelEnds.get(linuxPages);
+        // The known shortcomings of the model that this call or an earlier one has run into.
         Set<PlanLimit> limitsMet = ends.limitsMet();
         limitsMet.addAll(before.limitsMet());
         if (agreeing != null) {
             if (differsBeyondDirtyBits(linuxPages, before.pages())) {
-                // Linux has provably taken the transitions that the model takes on the way to every agreeing state.
-                ends.arrowsSureForAll(agreeing).forEach(sighting -> results.addSighting(sighting, program));
+                // Linux has ended in one of the agreeing states. So if every path of the model to these states takes an
+                // arrow, Linux must have taken that arrow too.
+                ends.arrowsSureForAll(agreeing).forEach(arrow -> results.addSighting(arrow, program));
             }
             return new AgreedState(program.calls(), memory, linuxPages, agreeing, before.ignoredFlags(), limitsMet);
         }
@@ -101,13 +107,16 @@ final class CallComparer {
         Mismatch.MINOR_FLAGS.stream().filter(mismatch::differsIn).forEach(ignoredFlags::add);
         List<AbstractPage> masked = withoutFlags(ignoredFlags, linuxPages);
         Set<WorkloadModel.State> nearlyAgreeing =
-                endStatesByPages(model, ends, ignoredFlags).get(masked);
+                groupByPages(model, endStates, ignoredFlags).get(masked);
         return nearlyAgreeing == null
                 ? null
                 : new AgreedState(program.calls(), memory, masked, nearlyAgreeing, ignoredFlags, limitsMet);
     }
 
-    /** Returns Linux's pages after a program. If Linux fails a check, records that as a mismatch, and returns null. */
+    /**
+     * Returns Linux's pages after a program. If the run itself fails, as by a crash or lost data, records a mismatch
+     * and returns null.
+     */
     private @Nullable List<AbstractPage> runOnLinux(KernelWorkload workload, Program program, Set<Flag> ignoredFlags) {
         comparedCalls++;
         progress.at(workload.name() + ", " + Phrases.count(comparedCalls, "call"), /* steps= */ 0, /* max= */ 0);
@@ -123,14 +132,11 @@ final class CallComparer {
         return !withoutFlags(AgreedState.DIRTY_BITS, first).equals(withoutFlags(AgreedState.DIRTY_BITS, second));
     }
 
-    /**
-     * Groups the model's states in which a call may end. The key is the pages that a state shows, without the ignored
-     * flags.
-     */
-    private static Map<List<AbstractPage>, Set<WorkloadModel.State>> endStatesByPages(
-            WorkloadModel model, WorkloadModel.Ends ends, Set<Flag> ignored) {
+    /** Groups states of the model by their pages, without the ignored flags. */
+    private static Map<List<AbstractPage>, Set<WorkloadModel.State>> groupByPages(
+            WorkloadModel model, Set<WorkloadModel.State> states, Set<Flag> ignored) {
         Map<List<AbstractPage>, Set<WorkloadModel.State>> byPages = new LinkedHashMap<>();
-        for (WorkloadModel.State state : ends.sureArrowsByEndState().keySet()) {
+        for (WorkloadModel.State state : states) {
             byPages.computeIfAbsent(withoutFlags(ignored, model.pages(state)), unused -> new LinkedHashSet<>())
                     .add(state);
         }

@@ -16,23 +16,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * is the work of {@code pagetwin linux conform}. The check makes the same system calls on Linux and on the model, and
  * compares the states of their pages after each call.
  *
- * <p>A {@link KernelWorkload} has a <i>start</i>, which is a fixed list of calls, and a set of calls to try after it in
- * every order. The search is breadth first. A <i>level</i> is the list of the states at one depth, and
- * {@link CallComparer} makes each step to the next level.
+ * <p>The input is a {@link KernelWorkload}. Its <i>start</i> is a fixed list of calls, which are made first. From the
+ * <i>end state</i> of the start, a breadth-first search tries the workload's further calls in every order.
+ * {@link CallComparer} makes and compares each call.
  *
- * <p>A litmus test, which is a short test program with several cases, gives one workload for each case. These workloads
- * all have the name of the test.
+ * <p>Some workloads come from litmus tests, which are short test programs with several cases. Each case is the start of
+ * one workload, and all workloads of a test have the test's name.
  */
 public final class Conformance {
     /**
-     * The most end states of one litmus test from which the search tries further calls. Each such end state costs up to
-     * a few hundred calls.
+     * Limits the cost of one litmus test. The search tries further calls from only this many of the test's distinct end
+     * states, since each end state costs up to a few hundred calls.
      */
     static final int MAX_END_STATES_SEARCHED = 4;
 
     /**
-     * Restricts the model to the operations that the kernel's release has, and gives that release's usual choices of
-     * policy.
+     * Tells the model which operations the kernel's release has, and what that release usually does where it has a
+     * choice, such as which pages reclaim takes.
      */
     private final KernelChoices releaseChoices;
 
@@ -55,9 +55,12 @@ public final class Conformance {
     }
 
     /**
-     * Makes every call of a workload in every state, down to the workload's depth. A sequence ends at its first
-     * mismatch, unless only minor flags differ. Of the cases of one litmus test, only the first
-     * {@value #MAX_END_STATES_SEARCHED} with distinct end states are searched beyond their start.
+     * Makes the calls of a workload's start, and then tries every sequence of its further calls, up to the workload's
+     * depth. A sequence ends where Linux and the model first differ, unless they differ only in the contiguous bit or
+     * in dirty bits.
+     *
+     * <p>No further calls are tried if another case of the same litmus test has had the same end state, or if the test
+     * has used up its {@value #MAX_END_STATES_SEARCHED} end states.
      *
      * @throws Unsupported if the kernel's state cannot be read
      */
@@ -65,6 +68,7 @@ public final class Conformance {
         int comparedBefore = comparer.comparedCalls();
         WorkloadModel model = new WorkloadModel(workload, releaseChoices);
         AgreedState afterStart = runStart(model);
+        // The new states at the current depth.
         List<AgreedState> level = List.of();
         Set<AgreedState.Identity> visited = new HashSet<>();
         boolean searchesBeyondStart = false;
@@ -85,7 +89,10 @@ public final class Conformance {
         results.sizeByWorkload.merge(workload.name(), size, SearchSize::plus);
     }
 
-    /** Compares the calls of a workload's start. Returns the state after them, or null if they were cut short. */
+    /**
+     * Compares the calls of a workload's start, and returns the state after them. Returns null if a call cannot be
+     * compared, or if Linux and the model differ after it.
+     */
     private @Nullable AgreedState runStart(WorkloadModel model) {
         KernelWorkload workload = model.workload();
         AgreedState state = AgreedState.atBoot(model);

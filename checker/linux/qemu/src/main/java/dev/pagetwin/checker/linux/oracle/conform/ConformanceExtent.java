@@ -8,11 +8,13 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Words the first part of a {@link ConformanceReport}: how far the search has gone, and what it had to leave out.
+ * Writes the first part of a {@link ConformanceReport}: how much of Linux was compared with the model, and what had to
+ * be left out.
  *
- * <p>For each workload, the search first makes a fixed list of calls, the <i>start</i>. A litmus test has a start for
- * each of its cases. The search <i>follows</i> only a few of the states in which these starts end. There it tries every
- * possible call, which the language of litmus tests writes as {@code any}.
+ * <p>Each row of the first table is a workload, which begins with a fixed list of calls, its <i>start</i>. A litmus
+ * test (a short test program with several cases) also gets one row, but has a start for each case. These starts can end
+ * in many different states, and the search <i>follows</i> only the first few of them. To follow a state is to try every
+ * possible call in it. The printed text calls that {@code any}, after the keyword of litmus tests.
  */
 final class ConformanceExtent {
     private final ConformanceResults results;
@@ -43,7 +45,10 @@ final class ConformanceExtent {
         return paragraphs;
     }
 
-    /** The size of the search for each workload. */
+    /**
+     * The size of the search for each workload. A search is <i>exhausted</i> if its last calls have led to no new
+     * state.
+     */
     private Table workloadTable() {
         // A ">" aligns a column to the right.
         Table table = new Table("workload", ">followed", ">states", ">calls", ">depth", "exhausted");
@@ -56,7 +61,7 @@ final class ConformanceExtent {
         return table;
     }
 
-    /** How many states and changes of a page each side has shown. */
+    /** How many distinct states of a single page, and changes between them, were seen on Linux and in the model. */
     private Table comparisonTable() {
         Table table = new Table("of one page", ">Linux", ">model", ">only Linux", ">only model");
         addCounts(table, "states", results.inLinux.states(), results.inModel.states());

@@ -19,10 +19,13 @@ import java.util.TreeMap;
 /**
  * The report of a {@link Conformance} search: how much was compared, and where Linux and the model differ.
  *
- * <p>Alike mismatches share a {@linkplain Mismatch#title title}, such as
- * {@code load on swap-entry no-folio: +writable -read-only}. A {@link ModelLimit} is a known difference between the
- * model and Linux, and lists the titles that it explains. Two things need attention: {@link #unexplainedTitles}, which
- * no limit explains, and {@link #staleTitles}, which a limit lists although Linux no longer shows them.
+ * <p>A <i>mismatch</i> is a call after which Linux and the model differ. Similar mismatches share a
+ * {@linkplain Mismatch#title title}. For example, {@code load on swap-entry no-folio: +writable -read-only} says that a
+ * load from a swapped-out page has left the PTE writable on Linux, but read-only in the model.
+ *
+ * <p>A <i>limit</i> ({@link ModelLimit}) is a known shortcoming of the model, and lists the titles that it explains.
+ * Two kinds of title need attention: {@link #unexplainedTitles}, which no limit explains, and {@link #staleTitles},
+ * which a limit lists although Linux no longer shows them.
  *
  * @param titlesByLimit the titles that each limit explains
  */
@@ -36,8 +39,8 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
     }
 
     /**
-     * Returns this report without the listed titles that Linux has not shown. Use it after a search of only some
-     * workloads, where an unseen title does not mean that its limit is stale.
+     * Returns a copy in which each limit lists only the titles that were seen, so that no title is stale. Use it if
+     * only some workloads (sets of calls to compare) have run: a workload that was left out might have shown the title.
      */
     public ConformanceReport withoutUnseenLimits() {
         Map<ModelLimit, List<String>> seen = new LinkedHashMap<>(titlesByLimit);
@@ -46,7 +49,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
         return new ConformanceReport(results, seen);
     }
 
-    /** The titles of the differences that no limit explains. */
+    /** The titles of the mismatches that no limit explains. */
     public List<String> unexplainedTitles() {
         return results.mismatches.keySet().stream()
                 .filter(title -> !unexplainedMismatches(title).isEmpty())
@@ -64,9 +67,10 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
     }
 
     /**
-     * Whether a limit explains a mismatch whose title it lists. For some limits, the model warns the user whenever a
-     * call runs into them. Such a limit counts only if the calls of the mismatch have raised that warning, since
-     * otherwise the user would not learn of the difference.
+     * Whether a limit explains a mismatch, given that it lists the mismatch's title. A limit without a name always
+     * does. The name of a limit stands for a warning, which the model gives when a call runs into the limit. A named
+     * limit explains the mismatch only if the model has given that warning. Without the warning, a user would trust the
+     * model's wrong result.
      */
     private static boolean appliesTo(ModelLimit limit, Mismatch mismatch) {
         PlanLimit warning = limit.name();
@@ -106,7 +110,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
         return lines;
     }
 
-    /** What was searched, how much each side has shown, and each difference. */
+    /** The text of the report: how much was compared, the limits, and the unexplained mismatches. */
     public List<String> lines(Colours colours) {
         List<List<String>> paragraphs = new ConformanceExtent(results).paragraphs(colours);
         titlesByLimit.forEach((limit, titles) -> paragraphs.add(describeLimit(limit, titles)));
@@ -146,8 +150,8 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
         List<String> lines = new ArrayList<>();
         lines.add("difference: " + shortest.title() + " (" + Phrases.count(alike.size(), "call") + ")");
         if (!shortest.failure().isEmpty()) {
-            // Linux has failed a check. The calls are not printed, since they may reproduce a security bug of a
-            // released kernel.
+            // Linux has failed, as by a crash or lost data. The calls are not printed, since they may reproduce a
+            // security bug of a released kernel.
             return lines;
         }
         lines.addAll(Wrap.words("  calls      ", shortest.program().toString().replace("\n", "; ")));

@@ -19,10 +19,15 @@ import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 
 /**
- * What a {@link Conformance} search has found so far, for {@link ConformanceReport} to print.
+ * What a {@link Conformance} search has found so far, for {@link ConformanceReport} to print. The search makes the same
+ * system calls on Linux and on the model, and compares their pages.
  *
- * <p>The model's state diagrams show a transition of a page as an <i>arrow</i>. The results also record which arrows
- * Linux has provably taken. A {@link Sighting} names one such arrow.
+ * <p>The search runs <i>workloads</i>. A workload has a <i>start</i>, which is a fixed list of calls, and further calls
+ * that are tried in every order after it. A litmus test (a short test program) gives one workload for each of its
+ * cases, and all of these have the test's name.
+ *
+ * <p>The model's state diagrams draw each change of a page's state as an <i>arrow</i>. The results also record which
+ * arrows Linux must have taken. A {@link Sighting} names one such arrow.
  */
 public final class ConformanceResults {
     /** A page before and after a call that has changed it. */
@@ -64,8 +69,8 @@ public final class ConformanceResults {
     }
 
     /**
-     * The state in which the start of a workload has ended. The cases of a litmus test share their name, but can differ
-     * in their setup and in the {@code addresses} of the compared pages.
+     * The state in which the start of a workload has ended. Workloads with the same name can differ in their
+     * {@code setup} call and in the {@code addresses} of the compared pages, so these are part of the key.
      */
     private record EndState(String workload, Call setup, List<String> addresses, AgreedState.Identity identity) {}
 
@@ -85,10 +90,10 @@ public final class ConformanceResults {
     /** The features that the model lacks. Calls that need one of them were left out. */
     final Set<String> missingFeatures = new TreeSet<>();
 
-    /** For each workload whose start did not run to its end on both sides, the call at which it stopped. */
+    /** For each workload whose start could not be compared to its end, the call at which the comparison stopped. */
     final Map<String, Call> callThatEndedStart = new TreeMap<>();
 
-    /** The mismatches by their title, each list in the order of the search. */
+    /** The calls after which Linux and the model have differed, grouped by the title that describes the difference. */
     final Map<String, List<Mismatch>> mismatches = new LinkedHashMap<>();
 
     /** For each arrow that Linux has taken, the shortest program that shows it. */

@@ -13,18 +13,21 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds the {@link AbstractPage} of a real kernel's page, so that it can be compared with the model's. An
- * {@code observe} call gives three sources for it:
+ * Builds the {@link AbstractPage} of a real kernel's page: a summary of its PTE, folio and swap slot, which can be
+ * compared with the model's. When a test program observes a page, we get three sources, which the parameters here name:
  *
  * <ul>
- *   <li>{@code procfs}: the flags that the executor, our program in the guest, reads from pagemap and kpageflags;
+ *   <li>{@code procfs}: the flags that our program in the guest reads from pagemap and kpageflags;
  *   <li>{@code descriptor}: the raw page table entry;
  *   <li>{@code state}: the frames, swap slots and mappings that our QEMU plugin reads from the kernel's memory. Only
- *       this has the exclusive bit, the swap count and the saved tags.
+ *       this source has the anon-exclusive bit of a page or swap entry, the swap count and the saved tags.
  * </ul>
  */
 public final class GuestPages {
-    /** The page size of a conformance run. The bits of a descriptor that matter here are the same for every size. */
+    /**
+     * The page size of the kernels that are compared with the model. Descriptors are always decoded with this size,
+     * since the bits that matter here are the same for every page size.
+     */
     static final int PAGE_SIZE = 4096;
 
     private static final int CONT_PTES = 16;
@@ -37,6 +40,8 @@ public final class GuestPages {
     /**
      * Adds the dirty bits of a mapped page's PTE and folio. As in {@code ptep_get}, a PTE in a contpte block is dirty
      * if any PTE of the block is.
+     *
+     * @param descriptors the PTEs of all pages that the program uses, indexed like {@code procfs.page()}
      */
     static AbstractPage withDirtyBits(AbstractPage page, PageState procfs, long[] descriptors) {
         if (page.mapcount() == 0) {
@@ -58,9 +63,10 @@ public final class GuestPages {
     }
 
     /**
-     * Returns the whole state of a page like {@link #find}, for a distribution's kernel with 4K pages.
+     * Like {@link #find}, for a distribution's kernel with 4K pages, but never returns null.
      *
-     * @throws Unsupported if the plugin and procfs disagree, which means that the kernel's layout is wrong
+     * @throws Unsupported if the plugin and procfs disagree, which means that the plugin has used wrong addresses or
+     *     structure offsets for this kernel
      */
     static AbstractPage of(GuestState state, PageState procfs, long descriptor) {
         AbstractPage page = find(state, procfs, descriptor, PAGE_SIZE);
@@ -72,8 +78,8 @@ public final class GuestPages {
     }
 
     /**
-     * The part of a page's state that needs no plugin: all but the exclusive bit, the swap cache and the slot. Every
-     * entry that is not present counts as a swap entry.
+     * The part of a page's state that needs no plugin: all but the anon-exclusive bit, the swap cache and the slot.
+     * Every non-zero entry that is not present counts as a swap entry.
      *
      * @param descriptor the page's last-level descriptor
      */
@@ -94,7 +100,8 @@ public final class GuestPages {
     }
 
     /**
-     * The whole state of a page, or null if the plugin's reading has no page that agrees with procfs.
+     * The whole state of a page, from all three sources. Returns null if the plugin has read no page that agrees with
+     * procfs.
      *
      * @param descriptor the page's last-level descriptor
      * @param pageSize in bytes
@@ -121,10 +128,11 @@ public final class GuestPages {
      */
     private static boolean isAt(GuestState.Mapping mapping, PageState procfs, int pageSize) {
         int pmdPages = pageSize / Long.BYTES;
-        long indexInPmd = mapping.address() / pageSize % pmdPages;
+        long indexInPmd = (mapping.address() / pageSize) % pmdPages;
         return !mapping.pmd() || procfs.has("huge") || indexInPmd == procfs.page() % pmdPages;
     }
 
+    /** A present page, with the permissions and the MTE attribute of its descriptor. */
     private static AbstractPage present(long descriptor, Backing folio) {
         Descriptor bits = MmuTrace.leaf(descriptor, PAGE_SIZE);
         if (bits == null || !bits.user()) {

@@ -18,19 +18,20 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The input of one {@link Conformance} search: a fixed <i>start</i>, and the calls that are made in every order after
- * it. Workloads come from {@code workloads.txt} and from {@link LitmusWorkloads}.
+ * The system calls that one {@link Conformance} search makes on Linux and on the model, to compare the two. A workload
+ * has a fixed <i>start</i>, and further calls that are tried in every order after it. Workloads come from
+ * {@code workloads.txt} and from {@link LitmusWorkloads}.
  *
- * <p>The model cannot afford the 512 pages of a THP. So a folio that is larger than a contpte block has two pages in
- * the model, and each of the two stands for half of the real pages; see {@link #realPagesPerModelPage()}.
+ * <p>The model would be too slow with the 512 pages of a THP. So a folio that is larger than a contpte block is scaled
+ * down to two pages in the model. For a THP, each page of the model then stands for 256 real pages.
  *
  * @param start the setup and the first calls. Addresses and lengths count pages of the model
  * @param calls the calls to try in each state after the start
- * @param depth the most calls after the start
+ * @param depth the largest number of calls in a row after the start
  * @param allowsEveryPolicy whether the model may make any choice of policy, such as which pages reclaim takes. If not,
- *     it makes the usual choices, as in a litmus test
- * @param recordsArrows whether the search records which transitions of the state diagrams Linux takes. True for the
- *     workloads that CI runs
+ *     it chooses as Linux usually does
+ * @param recordsArrows whether the search records which arrows of the model's state diagrams Linux takes. False for the
+ *     workloads that run only nightly, and for those of {@link LitmusWorkloads}
  */
 public record KernelWorkload(
         String name, Program start, List<Call> calls, int depth, boolean allowsEveryPolicy, boolean recordsArrows) {
@@ -70,12 +71,13 @@ public record KernelWorkload(
 
     /** The number of processes in the model: the parent, and at least one child. */
     int processes() {
+        // The parent is process 0, and the first child is process 1.
         int highestChild =
                 allCalls().stream().mapToInt(call -> call.get(Arg.CHILD)).reduce(1, Math::max);
         return 1 + highestChild;
     }
 
-    /** The virtual pages of each process in the model. */
+    /** The number of virtual pages of each process in the model. */
     int pages() {
         return start.setup().get(Arg.PAGES);
     }
@@ -90,6 +92,7 @@ public record KernelWorkload(
         }
         Set<Integer> ends = new TreeSet<>();
         for (Call call : allCalls()) {
+            // VA is the start of a call's range, and TO is a second address, such as the target of mremap.
             for (Arg address : List.of(Arg.VA, Arg.TO)) {
                 if (call.type().takes(address)) {
                     ends.addAll(List.of(call.get(address), call.get(address) + call.len() - 1));
@@ -99,7 +102,7 @@ public record KernelWorkload(
         return List.copyOf(ends);
     }
 
-    /** The names of the compared pages of all processes, such as {@code A0}. */
+    /** The names of the compared pages of all processes, such as {@code A0} for page 0 of process A. */
     List<String> addresses() {
         List<String> addresses = new ArrayList<>();
         for (MmId mm : MmId.first(processes())) {
@@ -121,30 +124,31 @@ public record KernelWorkload(
 
     /** The translation of this workload's system calls into the model's operations. */
     CallPlans plans() {
-        boolean pmd = start.setup().get(Arg.ORDER) == Bounds.MAX_ORDER;
-        return new CallPlans(new FolioSizes(bounds().order(), /* smaller= */ false, pmd), List.of(0));
+        boolean hasPmdSize = start.setup().get(Arg.ORDER) == Bounds.MAX_ORDER;
+        FolioSizes sizes = new FolioSizes(bounds().order(), /* hasSmallerOrders= */ false, hasPmdSize);
+        return new CallPlans(sizes, /* shownGranules= */ List.of(0));
     }
 
-    /** Whether the swap device does its I/O asynchronously. */
+    /** Whether the swap device does its I/O asynchronously, as a loop device does. */
     boolean hasAsynchronousSwap() {
         return start.setup().is(Arg.SWAP, "loop");
     }
 
     /**
-     * The size and the configuration of the model. It has so many frames and slots that it never runs out. Its swap
-     * slot cache is off, since a freed slot shows in no page's state.
+     * The size and the configuration of the model. It gets so many frames and swap slots that it never runs out. Its
+     * swap slot cache is off: that cache holds only freed slots, which show in no page's state.
      */
     Bounds bounds() {
         Profile.Device device = hasAsynchronousSwap() ? Profile.Device.ASYNC : Profile.Device.SYNC;
         Profile profile = new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, device);
         // A scaled-down folio has two pages, and so order 1.
         int order = realPagesPerModelPage() > 1 ? 1 : start.setup().get(Arg.ORDER);
-        int mapped = start.calls().stream()
+        int mappedPages = start.calls().stream()
                 .filter(call -> call.type() == CallType.MMAP)
                 .mapToInt(Call::len)
                 .sum();
         // Generous: a copy of every mapped page for each process, and two copies to spare.
-        int slots = (processes() + 2) * Math.max(2, mapped);
+        int slots = (processes() + 2) * Math.max(2, mappedPages);
         int frames = 2 * slots;
         int granules = 1;
         boolean mapsFile = start.followedBy(calls).uses(Arg.MAP);

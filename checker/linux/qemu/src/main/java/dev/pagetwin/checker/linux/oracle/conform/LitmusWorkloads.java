@@ -17,14 +17,22 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Turns the committed litmus tests into workloads for {@link Conformance}. Each case of a test becomes the start of a
- * workload. After it, the search tries each call of {@code any}, the litmus keyword that stands for every possible
- * single call.
+ * Turns the repository's litmus tests into workloads for {@link Conformance}, which compares Linux with the model. A
+ * litmus test is a short program of system calls, with several cases. A workload is a fixed list of calls, its
+ * <i>start</i>, plus the calls to try after it.
+ *
+ * <p>Each case of a test becomes the start of one workload. After the start, every possible single call is tried.
+ * Litmus tests have the keyword {@code any} for that: the parser makes one case for each call that can stand in its
+ * place.
  */
 public final class LitmusWorkloads {
     private LitmusWorkloads() {}
 
-    /** The tests under {@code counterexamples/litmus}, and the examples of the manual if they are installed. */
+    /**
+     * The workloads of the tests under {@code counterexamples/litmus}, and of the manual's examples if installed.
+     *
+     * @param isChosen selects tests by their name, which is {@code directory/file} without the extension
+     */
     public static List<KernelWorkload> committed(Predicate<String> isChosen) {
         Path counterexamples = LinuxCounterexamples.directory();
         List<KernelWorkload> workloads = new ArrayList<>();
@@ -42,9 +50,10 @@ public final class LitmusWorkloads {
     }
 
     /**
-     * Returns a workload for each case of a test, in reverse order. If the test uses {@code any} itself, each case has
-     * <i>chosen</i> calls in its place. Cases without a chosen call come first in the result, and cases with more than
-     * one are left out.
+     * Returns a workload for each case of a test, from the last case to the first.
+     *
+     * <p>The test may use {@code any} itself. The calls that replace {@code any} in a case are its <i>chosen calls</i>.
+     * Cases without a chosen call go to the front of the result. Cases with more than one are left out.
      */
     static List<KernelWorkload> of(String name, String text) {
         List<Program> starts = Litmus.parse(name, text).cases().stream()
@@ -77,8 +86,9 @@ public final class LitmusWorkloads {
         if (allHaveExited) {
             return workload(name, start, List.of());
         }
-        // To list the calls, append "any" to the program and parse it as a litmus test. The number of pages is reset
-        // first, so that the parser computes it anew, with room for the target of an mremap.
+        // To list the calls, append "any" to the program and parse it as a litmus test: each case has one of the calls.
+        // The program's number of pages is reset first. The parser then computes it anew, and leaves room for the
+        // target of an mremap.
         Program unsized = new Program(start.setup().with(Arg.PAGES, 1), start.calls());
         List<Litmus.Case> choices = Litmus.parse(name, unsized + "\nany").cases();
         List<Call> calls = choices.stream()
@@ -91,12 +101,15 @@ public final class LitmusWorkloads {
         return program.calls().stream().filter(call -> call.type() == type).count();
     }
 
-    /** Makes a workload of real calls, whose addresses and lengths it scales down to pages of the model. */
+    /**
+     * Makes a workload, and converts the addresses and lengths of its calls from real pages to pages of the model. With
+     * large folios, one page of the model can stand for many real pages: 256 for a THP.
+     */
     private static KernelWorkload workload(String name, Program start, List<Call> calls) {
         int scale = KernelWorkload.realPagesPerModelPage(start.setup());
         int modelPages = divideRoundingUp(start.setup().get(Arg.PAGES), scale);
         Call setup = start.setup().with(Arg.PAGES, Math.max(2, modelPages));
-        // If a page of the model stands for many real pages, a call must not change only one of them.
+        // Leave out the calls on a single real page, if that is only a part of a page of the model.
         List<Call> following = calls.stream()
                 .filter(call -> scale == 1 || !touchesSinglePage(call))
                 .map(call -> scaledDown(call, scale))

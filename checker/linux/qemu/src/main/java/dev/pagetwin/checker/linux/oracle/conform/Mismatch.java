@@ -13,18 +13,19 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A call after which Linux's pages are in a state that no result of the model has. Found by {@link Conformance}.
+ * A difference between Linux and the model. {@link Conformance} has made the same system calls on both. The model
+ * allows several results for the last call, but Linux's pages match none of them.
  *
  * <p>Pages are compared as lists of <i>words</i>, such as {@code writable} or {@code swap-entry}; see
  * {@link AbstractPage#words}.
  *
- * @param program the calls that lead to it; the last one makes the change
- * @param address the first page that differs, such as {@code A0}
+ * @param program the calls; the difference shows after the last call
+ * @param address the first page that differs, such as {@code A0} for page 0 of process A
  * @param before that page before the call
  * @param linux that page after the call, on Linux
  * @param model that page in the closest of the model's results, or null if the model cannot finish the call
- * @param failure the title of the check that Linux has failed, or empty
- * @param limitsMet the known differences from Linux that the model has run into in these calls
+ * @param failure if Linux itself has failed, as by a crash or lost data, the title of that failure; else empty
+ * @param limitsMet the known shortcomings of the model that these calls have run into
  */
 record Mismatch(
         Program program,
@@ -40,7 +41,7 @@ record Mismatch(
      */
     static final Set<Flag> MINOR_FLAGS = Set.of(Flag.CONT, Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
 
-    /** A call after which Linux has no state to compare, since it has failed a check. */
+    /** The mismatch for a call in which Linux itself has failed, so that there are no pages to compare. */
     static Mismatch ofFailure(Program program, String title) {
         return new Mismatch(
                 program,
@@ -56,6 +57,9 @@ record Mismatch(
      * Returns the mismatch between Linux's pages and the model's closest result. Results are ranked by the number of
      * differing words, first without the {@link #MINOR_FLAGS} and then with them. The caller ensures that no result
      * equals Linux's pages.
+     *
+     * @param addresses the names of the compared pages. Every list of pages here has this order
+     * @param results the pages after each way in which the model can end the call
      */
     static Mismatch closest(
             Program program,
@@ -79,6 +83,7 @@ record Mismatch(
         List<AbstractPage> closest =
                 Collections.min(results, byMajorWords.thenComparingInt(result -> distance(linux, result)));
         boolean onlyMinorFlagsDiffer = withoutMinorFlags(linux).equals(withoutMinorFlags(closest));
+        // Report the minor flags only if nothing else differs.
         Set<Flag> ignoredFlags = onlyMinorFlagsDiffer ? Set.of() : MINOR_FLAGS;
         // Find the first page that differs.
         int page = 0;
@@ -99,7 +104,7 @@ record Mismatch(
         return pages.stream().map(page -> page.without(MINOR_FLAGS)).toList();
     }
 
-    /** Whether the two sides differ in this flag. */
+    /** Whether Linux's page and the model's page differ in this flag. */
     boolean differsIn(Flag flag) {
         return model != null && model.has(flag) != linux.has(flag);
     }
@@ -114,6 +119,7 @@ record Mismatch(
         return words;
     }
 
+    /** The words that {@code page} has and {@code other} lacks. */
     private static List<String> onlyIn(AbstractPage page, AbstractPage other) {
         List<String> words = new ArrayList<>(page.words());
         words.removeAll(other.words());
@@ -121,8 +127,9 @@ record Mismatch(
     }
 
     /**
-     * What all mismatches of one kind share: the call, the PTE and folio before it, and the words that Linux has (+)
-     * and lacks (-) compared with the model. An example is {@code load on swap-entry no-folio: +writable -read-only}.
+     * The text by which similar mismatches are grouped. It names the call, the PTE and folio before the call, and the
+     * words that only Linux has (+) or only the model has (-). An example is
+     * {@code load on swap-entry no-folio: +writable -read-only}.
      */
     String title() {
         if (!failure.isEmpty()) {

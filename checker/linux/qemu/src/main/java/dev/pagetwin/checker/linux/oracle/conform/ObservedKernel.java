@@ -26,14 +26,16 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The Linux side of a {@link Conformance} search: a stock kernel under QEMU, which makes calls and shows the state of
- * its pages. Our QEMU plugin reads that state from the kernel's memory, which it can do only while no kernel thread is
- * at work on the pages. As in a litmus test, the programs have the setting {@link Arg#SETTLED}, which lets the kernel
- * finish deferred work before pages are observed.
+ * Makes system calls on a distribution's kernel under QEMU, and returns the state of its pages. {@link Conformance}
+ * compares that state with the model's.
  *
- * <p>A workload may be <i>scaled</i>: each page of the model then stands for
- * {@link KernelWorkload#realPagesPerModelPage} real pages, so that a small folio of the model can stand for a large
- * folio of Linux.
+ * <p>To read pages, this class appends {@code observe} calls to the test program. At each of them, our QEMU plugin
+ * reads the state from the kernel's memory. The plugin can do so only while no kernel thread is at work on the pages.
+ * So the programs have the setting {@link Arg#SETTLED}, which lets the kernel finish its deferred work before each
+ * call.
+ *
+ * <p>The calls come from a {@link KernelWorkload}, and count pages of the model. A workload with large folios may be
+ * <i>scaled</i>: each page of the model then stands for several real pages, such as 256 for a THP.
  */
 public final class ObservedKernel implements PageSource, AutoCloseable {
     /** Sleeps so that the kernel's threads can finish their work, such as I/O. */
@@ -45,7 +47,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     /** Clears the access flags of a process's PTEs. */
     private static final Call CLEAR_YOUNG = Call.parse("inspect walk=clear_refs");
 
-    /** How often to try reading the state, with a sleep in between. */
+    /** How many times to try reading the state, with a sleep in between. */
     private static final int TRIES_TO_READ = 3;
 
     private final Runner runner;
@@ -55,7 +57,8 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     }
 
     /**
-     * Boots a kernel to find its layout. The first use boots it again, with that layout for the plugin.
+     * Boots a kernel to find its <i>layout</i>: the addresses and structure offsets that the plugin needs. The returned
+     * object boots the kernel again when it is first used, and gives that layout to the plugin.
      *
      * @throws Unsupported if its pages cannot be read
      * @throws Runner.Crash if the kernel crashes before any call
@@ -68,34 +71,36 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     }
 
     /**
-     * @throws KernelFailure if the calls fail a check
-     * @throws Unsupported if the calls are abandoned, or the plugin cannot read the state
+     * Returns the state of the workload's compared pages after these calls.
+     *
+     * @throws KernelFailure if the kernel fails, as by a crash or lost data
+     * @throws Unsupported if the run ends early without a failure, or the plugin cannot read the state
      */
     @Override
     public List<AbstractPage> after(KernelWorkload workload, List<Call> calls) {
-        // The search tries many last calls after the same earlier calls. The runner keeps a snapshot of the state
-        // before the last call.
+        // The search tries many last calls after the same earlier calls. So pause before the last call: the runner
+        // keeps a snapshot there, and need not repeat the earlier calls next time.
         Program withoutLastCall = realProgram(workload, calls.subList(0, calls.size() - 1));
         requirePassed(runner.pauseAfter(/* earlier= */ null, withoutLastCall), calls);
         Program program = realProgram(workload, calls);
-        List<Call> observations = observeCalls(
-                workload, memoryAfter(Memory.initial(workload.start().setup()), calls));
+        Memory finalVmas = memoryAfter(Memory.initial(workload.start().setup()), calls);
+        List<Call> observations = observeCalls(workload, finalVmas);
         for (int tries = 0; tries < TRIES_TO_READ; tries++) {
             List<AbstractPage> pages = readPages(workload, program, observations, calls);
             if (pages != null) {
                 return pages;
             }
-            // Let the kernel finish its work, and try again.
-            program = program.followedBy(observations)
-                    .followedBy(
-                            List.of(AWAIT_IO.with(Arg.MM, observations.get(0).mm())));
+            // Sleep to let the kernel finish its work, and try again. The failed observations have run already, so they
+            // stay in the program.
+            Call sleep = AWAIT_IO.with(Arg.MM, observations.get(0).mm());
+            program = program.followedBy(observations).followedBy(List.of(sleep));
         }
         throw new Unsupported("the plugin could not read the kernel's state after " + calls);
     }
 
     /**
-     * Resumes a program with {@code observe} calls, and returns the compared pages. Returns null if the plugin has read
-     * nothing, which happens while a thread such as khugepaged is runnable.
+     * Appends {@code observe} calls to a program, resumes the paused run, and returns the compared pages. Returns null
+     * if the plugin has read nothing, which happens while a thread such as khugepaged is runnable.
      *
      * @param calls the workload's calls, for error messages
      */
@@ -104,6 +109,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         Program observing = program.followedBy(observations);
         Trace trace = requirePassed(runner.resume(observing, /* unchecked= */ false), calls);
         Map<String, AbstractPage> pages = new HashMap<>();
+        // Visit the appended observe calls. A trace numbers calls from 1.
         for (int call = program.calls().size() + 1; call <= observing.calls().size(); call++) {
             GuestState state = trace.states().get(call);
             long[] descriptors = trace.pageTables(call);
@@ -113,12 +119,13 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             List<PageState> samples = PageState.of(observing, trace, call);
             // Each call has observed the pages at both ends of its range.
             for (PageState endPage : List.of(samples.get(0), samples.get(samples.size() - 1))) {
-                AbstractPage page = GuestPages.withDirtyBits(
-                        GuestPages.of(state, endPage, descriptors[endPage.page()]), endPage, descriptors);
+                AbstractPage withoutDirtyBits = GuestPages.of(state, endPage, descriptors[endPage.page()]);
+                AbstractPage page = GuestPages.withDirtyBits(withoutDirtyBits, endPage, descriptors);
                 // The name of the process and the model's number of the page, such as "A0".
                 String address = Arg.MM.text(endPage.mm()) + endPage.page() / workload.realPagesPerModelPage();
-                // A scaled-down folio has no contpte blocks in the model.
-                pages.put(address, page.with(Flag.CONT, workload.realPagesPerModelPage() == 1 && endPage.has("cont")));
+                // In a scaled workload the model has no contpte blocks, so the contiguous bit is left out.
+                boolean isContiguous = workload.realPagesPerModelPage() == 1 && endPage.has("cont");
+                pages.put(address, page.with(Flag.CONT, isContiguous));
             }
         }
         return workload.addresses().stream()
@@ -126,7 +133,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
                 .toList();
     }
 
-    /** Returns the trace of a program that has passed and is paused, and throws for any other. */
+    /** Returns the trace of a run that has passed all its calls and is now paused. Throws for any other run. */
     private static Trace requirePassed(Outcome outcome, List<Call> calls) {
         if (!outcome.isPaused()) {
             Failure failure = outcome.failure();

@@ -13,8 +13,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finds the {@link Layout} of a kernel that pagetwin has not built: the addresses and structure offsets that our QEMU
- * plugin needs to read its memory. They come from the kernel's BTF and symbols. Each line of {@code stock-layout.txt}
- * says where to look for one value, as in {@code TASK_MM offsetof task_struct mm}.
+ * plugin needs to read its memory. They come from the kernel's BTF and symbols.
+ *
+ * <p>Each line of {@code stock-layout.txt} has the name of a value, and says where to look for it, as in
+ * {@code TASK_MM offsetof task_struct mm}. A line can also give a constant, as in {@code TASK_WAITS 0x401}. If several
+ * lines have the same name, the first line that works on this kernel counts.
  */
 public final class StockLayout {
     private StockLayout() {}
@@ -22,7 +25,7 @@ public final class StockLayout {
     /**
      * Reads the types and symbols of a running kernel.
      *
-     * @throws Unsupported if they do not suffice to read pages, swap slots and saved tags
+     * @throws Unsupported if the types and symbols do not suffice to read pages, swap slots and saved tags
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
@@ -48,6 +51,7 @@ public final class StockLayout {
             }
         }
         Layout layout = new Layout(values);
+        // Reading saved tags needs pages and swap slots too, so this checks all three.
         List<String> missing = layout.missing(Layout.Part.SAVED_TAGS);
         if (!missing.isEmpty()) {
             throw new Unsupported(
@@ -61,15 +65,17 @@ public final class StockLayout {
     }
 
     /**
-     * The address of a symbol, or null. Of several with one name, the last counts: hibernation has an {@code mte_pages}
-     * too, and is linked before the swap code's.
+     * The address of a symbol, or null. If several symbols have the name, the last one counts. That matters for
+     * {@code mte_pages}: hibernation and swap each have one, and we need the swap code's, which is linked later.
      */
     private static @Nullable Long address(String kallsyms, String symbol) {
-        int name = kallsyms.lastIndexOf(" " + symbol + "\n");
-        if (name < 0) {
+        // A line has the address, the type and the name, as in "ffff800080010000 T _stext".
+        int beforeName = kallsyms.lastIndexOf(" " + symbol + "\n");
+        if (beforeName < 0) {
             return null;
         }
-        int line = kallsyms.lastIndexOf('\n', name) + 1;
-        return Long.parseUnsignedLong(kallsyms, line, kallsyms.indexOf(' ', line), 16);
+        int lineStart = kallsyms.lastIndexOf('\n', beforeName) + 1;
+        int addressEnd = kallsyms.indexOf(' ', lineStart);
+        return Long.parseUnsignedLong(kallsyms, lineStart, addressEnd, /* radix= */ 16);
     }
 }

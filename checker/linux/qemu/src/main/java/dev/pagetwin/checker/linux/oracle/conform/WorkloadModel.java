@@ -39,13 +39,15 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The model's side of a {@link Conformance} search: it finds all states in which a system call may end.
+ * Finds all states in which the model may end a system call. {@link Conformance} then checks that Linux has ended in
+ * one of them. The calls come from a {@link KernelWorkload}, which also sets the size of the model.
  *
- * <p>A call becomes a {@link Plan}, a sequence of the specification's operations with choices in it.
- * {@link #possibleEndsOf} follows every path through that plan. On the way it collects <i>arrows</i>, the transitions
- * of the model's state diagrams. An arrow is <i>sure</i> for a state if every path to that state takes it, so that
- * Linux must have taken it too. A {@link Sighting} is an arrow together with the name of the operation that has taken
- * it.
+ * <p>A call becomes a {@link Plan}, a sequence of the specification's operations. A plan branches where the kernel's
+ * policy has a choice, such as which pages reclaim takes. {@link #possibleEndsOf} follows every path through the plan.
+ *
+ * <p>On the way it collects <i>arrows</i>: the changes of a page's state, as drawn in the model's state diagrams. Each
+ * is stored as a {@link Sighting}, which also names the operation that has made the change. An arrow is <i>sure</i> for
+ * a state if every path to that state takes the arrow. If Linux ends in that state, it must have taken the arrow too.
  *
  * <p>The specification does not say when PTEs form a contpte block. So in a workload with contpte, the reference
  * implementation runs alongside, and decides that.
@@ -54,6 +56,7 @@ final class WorkloadModel {
     /**
      * A state of the model.
      *
+     * @param machine the state of the specification
      * @param implementation the state of the reference implementation; null without contpte
      */
     record State(Machine machine, @Nullable Snapshot implementation) {}
@@ -62,8 +65,8 @@ final class WorkloadModel {
      * The ways in which a call may end.
      *
      * @param sureArrowsByEndState each end state, with the arrows that are sure for it
-     * @param missingFeatures the missing features of the model at which some paths had to stop
-     * @param limitsMet the known differences from Linux that any path has run into
+     * @param missingFeatures the features that the model lacks, and for want of which some paths had to stop
+     * @param limitsMet the known shortcomings of the model that any path has run into
      */
     record Ends(Map<State, Set<Sighting>> sureArrowsByEndState, Set<String> missingFeatures, Set<PlanLimit> limitsMet) {
         /** The arrows that are sure for every one of these end states. */
@@ -92,10 +95,12 @@ final class WorkloadModel {
      */
     private final KernelChoices choices;
 
-    /** The reference implementation's model kernel. It is restored from a state's snapshot before each use. */
+    /**
+     * The reference implementation. It is shared by all states, and restored from a state's snapshot before each use.
+     */
     private final Kernel kernel;
 
-    /** Runs steps on {@link #kernel}, and reads its PTEs. */
+    /** Runs operations on {@link #kernel}, and reads its PTEs. */
     private final Implementation reference;
 
     /** The state before any call. */
@@ -123,7 +128,7 @@ final class WorkloadModel {
         return bootState;
     }
 
-    /** Makes a call in each of some states. */
+    /** Makes a call in each of these states, and returns all ways in which it may end. */
     Ends possibleEndsOf(Set<State> states, Call call) {
         Ends ends = new Ends(new LinkedHashMap<>(), new TreeSet<>(), EnumSet.noneOf(PlanLimit.class));
         Map<Point, Set<Sighting>> sureArrowsByPoint = new HashMap<>();
@@ -136,13 +141,15 @@ final class WorkloadModel {
 
     /**
      * Follows every path from a point to the end of the call, depth first, and adds the results to {@code ends}.
-     * {@code arrows} are the arrows that this path has taken so far. {@code sureArrowsByPoint} maps each visited point
-     * to its sure arrows.
+     *
+     * @param arrows the arrows that this path has taken so far
+     * @param sureArrowsByPoint for each visited point, the arrows that all paths to it so far have taken
      */
     private void followAllPaths(
             Point point, Set<Sighting> arrows, Map<Point, Set<Sighting>> sureArrowsByPoint, Ends ends) {
         Set<Sighting> sure = arrows;
-        // The usual policy hardly branches, so remembering its points would cost more than it saves.
+        // Remember visited points only if every policy is allowed. With Linux's usual policy a plan hardly branches, so
+        // that would cost more than it saves.
         if (workload.allowsEveryPolicy()) {
             Set<Sighting> known = sureArrowsByPoint.get(point);
             if (known != null && arrows.containsAll(known)) {
@@ -153,30 +160,31 @@ final class WorkloadModel {
             sureArrowsByPoint.put(point, sure);
         }
         State state = point.state();
+        // A move is one possible next step of the plan. It either applies an operation, or ends this path.
         for (PlanMove move : point.rest().nextMoves(state.machine(), choices)) {
             addLimits(move, ends);
-            // A move either applies an operation, or ends this path. In the second case it has no operation.
             Op op = move.op();
-            if (op instanceof Shmem.Add && workload.start().setup().has(Arg.ORDER)) {
+            boolean hasLargeFolios = workload.start().setup().has(Arg.ORDER);
+            if (op instanceof Shmem.Add && hasLargeFolios) {
                 ends.missingFeatures().add("large shmem folios");
             } else if (op != null) {
                 State after = applyOperation(state, op);
                 Set<Sighting> arrowsAfter = workload.recordsArrows() ? withArrows(sure, state, op, after) : sure;
                 followAllPaths(new Point(after, move.remainingPlan()), arrowsAfter, sureArrowsByPoint, ends);
             } else if (move.isUnsupported()) {
-                // The last remark says what the model lacks.
+                // The plan leaves remarks on a move. The last remark says what the model lacks.
                 ends.missingFeatures()
                         .add(move.remarks().get(move.remarks().size() - 1).value());
             } else if (!move.isWaiting()
                     && Finishing.unfinished(state.machine()).isEmpty()) {
-                // The call is complete. A call that is stuck half-way must not count as a result, since it could be
-                // mistaken for a call that had no effect.
+                // The call is complete: it waits for nothing, and has left no work half done. A stuck call is not
+                // recorded, since it could be mistaken for a call that had no effect.
                 ends.sureArrowsByEndState().merge(state, sure, WorkloadModel::intersection);
             }
         }
     }
 
-    /** Records the known differences from Linux that a move has run into. */
+    /** Records the known shortcomings of the model that a move has run into. */
     private static void addLimits(PlanMove move, Ends ends) {
         for (Remark remark : move.remarks()) {
             PlanLimit limit = remark.limit();
@@ -189,12 +197,13 @@ final class WorkloadModel {
     /** Applies an operation to the specification, and to the reference implementation if that runs too. */
     private State applyOperation(State state, Op op) {
         Machine after = op.step(state.machine()).machine();
-        if (!restoreImplementation(state)) {
+        boolean hasImplementation = restoreImplementation(state);
+        if (!hasImplementation) {
             return new State(after, /* implementation= */ null);
         }
         reference.run(op);
-        // withSpreadDirtyBits() copies into the specification's state the dirty bits that contpte has spread over a
-        // block.
+        // A write to one page of a contpte block may make the block's other PTEs dirty too. Only the implementation
+        // knows the blocks, so copy these dirty bits into the specification's state.
         return new State(reference.withSpreadDirtyBits(after), kernel.snapshot());
     }
 
@@ -208,8 +217,8 @@ final class WorkloadModel {
     }
 
     /**
-     * Adds the arrows of one operation to the earlier ones. Each is recorded both with and without the operation's
-     * name.
+     * Adds the arrows of one operation to the earlier ones. Each arrow is recorded twice, with and without the
+     * operation's name. If two paths take an arrow by different operations, the entry without a name is still sure.
      */
     private Set<Sighting> withArrows(Set<Sighting> earlier, State before, Op op, State after) {
         Set<Sighting> arrows = new HashSet<>(earlier);
@@ -223,9 +232,8 @@ final class WorkloadModel {
     /** Reduces a state to what the state diagrams show. */
     private Projection projection(State state) {
         Machine machine = state.machine();
-        return restoreImplementation(state)
-                ? Projection.of(machine, reference.rawPtesByAddress(machine))
-                : Projection.of(machine);
+        boolean hasImplementation = restoreImplementation(state);
+        return hasImplementation ? Projection.of(machine, reference.rawPtesByAddress(machine)) : Projection.of(machine);
     }
 
     private static Set<Sighting> intersection(Set<Sighting> first, Set<Sighting> second) {
@@ -234,7 +242,7 @@ final class WorkloadModel {
         return inBoth;
     }
 
-    /** The pages of {@link KernelWorkload#addresses}. */
+    /** The pages that are compared with Linux, in the order of {@link KernelWorkload#addresses}. */
     List<AbstractPage> pages(State state) {
         Machine machine = state.machine();
         boolean hasImplementation = restoreImplementation(state);

@@ -13,9 +13,18 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Makes the variants of a finding in which one call of its last program has another timing. {@link Timing} describes
- * the arguments that are varied. An argument with the value 0 is absent. In the guest, one instruction takes one
- * nanosecond.
+ * Varies the timing of one system call, to find a recorded failure again on another build of the kernel. A
+ * {@link Finding} is a failure with the programs that cause it, and the call is in the last of these programs. A
+ * <i>variant</i> is a copy of the finding with another value for one of these arguments of the call:
+ *
+ * <ul>
+ *   <li>{@code fail-nth}: which of the call's allocations fails;
+ *   <li>{@code delay}: how long after the start of the call a racing thread starts ({@code race}), or the process gets
+ *       SIGKILL ({@code kill});
+ *   <li>{@code resume}: on a call of the racing thread, how long after its start the first thread goes on.
+ * </ul>
+ *
+ * <p>An argument with the value 0 is absent. Times count instructions, which in the guest take one nanosecond each.
  */
 final class CallRetiming {
     /** The number of delays that are spread evenly over a call. */
@@ -53,7 +62,7 @@ final class CallRetiming {
     Stream<Finding> withOtherFailingAllocation() {
         int lastNth = call.get(Arg.FAIL_NTH);
         // Find the largest fail-nth worth trying: double the recorded number until it exceeds the number of allocations
-        // that the call makes on this kernel.
+        // that the call makes on this kernel. Each test of the loop's condition runs the programs.
         while (lastNth > 0 && lastNth < Arg.FAIL_NTH.max() && reachesAllocation(lastNth)) {
             lastNth = Math.min(2 * lastNth, Arg.FAIL_NTH.max());
         }
@@ -66,7 +75,7 @@ final class CallRetiming {
         Trace.Completion completion = runner.run(finding.earlier(), program, /* profile= */ false)
                 .trace()
                 .completion(callNumber);
-        // A call that crashes the kernel reports nothing. Assume that it got that far.
+        // A call that crashes the kernel has no completion. Assume that it has reached the allocation.
         return completion == null || completion.injected();
     }
 
@@ -79,7 +88,7 @@ final class CallRetiming {
         if (!call.has(Arg.RACE) && !call.has(Arg.KILL)) {
             return withOtherResume();
         }
-        // A call that only sleeps has no window that a patch could shift.
+        // A call that only sleeps has no race window that another build could shift.
         if (call.type() == CallType.SLEEP) {
             return Stream.empty();
         }
@@ -98,6 +107,7 @@ final class CallRetiming {
         return withEachValue(Arg.DELAY, delays.distinct());
     }
 
+    /** The variants with a {@code resume} near the recorded value; none if the call has no such argument. */
     private Stream<Finding> withOtherResume() {
         if (!call.has(Arg.RESUME)) {
             return Stream.empty();
@@ -134,8 +144,8 @@ final class CallRetiming {
     }
 
     /**
-     * Runs the programs without this call's race or signal, and without any calls that are then no longer defined.
-     * Returns a trace that has the timing of each call.
+     * Runs the programs without this call's race or signal, and returns a trace that has the timing of each call. The
+     * change can leave a later call with undefined behaviour, and such calls are dropped.
      */
     private Trace runUndisturbed() {
         Program undisturbed = finding.program()

@@ -11,15 +11,16 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A harmless change to a run: the program starts later, and gets other page frames. Any patch has such effects. So
- * triage disturbs runs on the base, the kernel without the patch, to see whether a failure depends only on them.
+ * A harmless change to the run of a test program: the program starts later, and gets other page frames. Any kernel
+ * patch has such side effects, and they can expose an old bug. So before a patch is blamed for a failure, the program
+ * is run with disturbances on the kernel without the patch. If it fails there too, the patch is not the cause.
  *
- * @param micros the microseconds that are added to the start of the program and to each wait. That shifts it against
- *     the timer tick, and lets reclaim run longer.
+ * @param micros the microseconds that are added before the program, and to each wait in it. This shifts the program
+ *     against the timer tick, and lets reclaim run longer.
  * @param pages the number of pages that are allocated and freed before the program
  */
 public record Disturbance(int micros, int pages) {
-    /** Three disturbances that lie far apart, for checking a difference between kernels that is no failure. */
+    /** Three very different disturbances, for a quick check of a change in behaviour that is not a failure. */
     public static final List<Disturbance> FEW =
             List.of(new Disturbance(300, 3), new Disturbance(1700, 17), new Disturbance(2900, 60));
 
@@ -27,25 +28,34 @@ public record Disturbance(int micros, int pages) {
     private static final int MICROS_PER_STEP = 170;
     private static final int PAGES_PER_STEP = 3;
 
-    /** The disturbances for checking a failure. They span a timer tick, and a batch of the per-CPU page lists. */
+    /**
+     * The disturbances for checking a failure. The sleeps grow to about 4 ms, which covers a timer tick. The pages grow
+     * to 72, which covers a batch of the per-CPU page lists.
+     */
     public static final List<Disturbance> SWEEP = IntStream.rangeClosed(1, SWEEP_STEPS)
             .mapToObj(step -> new Disturbance(MICROS_PER_STEP * step, PAGES_PER_STEP * step))
             .toList();
 
     /**
-     * Returns a finding with disturbed programs. Its failure is expected one call later, because of the added sleep.
+     * Disturbs a finding, which is a failure with the programs that cause it. The failing program gets a sleep as its
+     * first call, so the number of the failing call grows by one.
      */
     public Finding applyTo(Finding finding) {
-        List<Program> earlier = new ArrayList<>(finding.earlier());
-        earlier.add(earlier(finding.program().setup()));
+        List<Program> earlierPrograms = new ArrayList<>(finding.earlier());
+        earlierPrograms.add(earlier(finding.program().setup()));
         Failure failure = finding.failure();
         return new Finding(
-                earlier,
+                earlierPrograms,
                 delay(finding.program()),
-                failure.call() == 0 ? failure : failure.withCall(failure.call() + 1));
+                failure.call() == Failure.NO_CALL ? failure : failure.withCall(failure.call() + 1));
     }
 
-    /** Returns the program that allocates and frees the pages. It runs before a program with this setup. */
+    /**
+     * Returns a program that allocates and frees the pages, to be run before the test program.
+     *
+     * @param setup the settings of the test program. Both programs run in one boot, so they get the same boot settings
+     *     and swap device
+     */
     public Program earlier(Call setup) {
         Program program = Program.parse("setup pages=%1$d; mmap len=%1$d; store len=%1$d data=1".formatted(pages));
         return new Program(

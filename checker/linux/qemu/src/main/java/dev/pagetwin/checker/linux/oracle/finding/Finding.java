@@ -15,19 +15,23 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A failure, together with the programs that cause it. Runs are deterministic, so these programs always fail in this
- * way on the same kernel.
+ * A failure of a real kernel, together with the test programs that cause it. Runs are deterministic, so these programs
+ * always fail in this way on the same kernel. A {@link Runner} runs programs on one kernel: {@code tested} has the
+ * patch under test, and {@code base} does not.
  *
- * <p>Triage, which decides whether a patch is to blame, also asks whether other programs fail in the same way. For
- * that it derives a <i>variant</i> ({@link #withLastProgram}), whose failure is only expected. It runs the variant
- * ({@link #runOn}), and looks for the failure in the outcome ({@link #findIn}). Among the runners, {@code tested} has
- * the patch and {@code base} does not.
+ * <p>To decide whether the patch is to blame, callers also ask whether other programs fail in the same way. They derive
+ * a <i>variant</i> ({@link #withLastProgram}): a finding with other programs, whose failure is expected but not yet
+ * seen. They run the variant ({@link #runOn}), and look for the failure in the outcome ({@link #findIn}).
+ *
+ * <p>Some failures belong to no system call. These may show only in the <i>leak check</i>, which repeats the program
+ * and reads kernel counters, such as the sizes of slab caches. A counter that grows in enough <i>readings</i> is a
+ * leak.
  *
  * @param earlier the programs that run before the failing one, from a fresh boot on. Most failures need none.
  * @param program the failing program
  */
 public record Finding(List<Program> earlier, Program program, Failure failure) {
-    /** The number of readings of the leak counters that skips the leak check. */
+    /** Pass this as the number of readings to skip the leak check. */
     private static final int NO_LEAK_CHECK = 0;
 
     public Finding {
@@ -39,8 +43,9 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Runs programs on both kernels, and returns their first regression or null. The calls after the regression are
-     * dropped, since they may show a bug of the base.
+     * Runs programs on both kernels, and returns the first regression: a call that the patched kernel handles worse
+     * than the base. Returns null if there is none. The calls after the regression are dropped, since they may show a
+     * bug of the base.
      */
     public static @Nullable Finding findRegression(Runner tested, Runner base, List<Program> earlier, Program program) {
         Outcome patched = tested.run(earlier, program, /* profile= */ false);
@@ -71,8 +76,9 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Returns a variant in which the programs of {@code start} replace as many programs at the beginning. So a caller
-     * can cut off a part with {@link #endingWithProgram}, change it, and put it back.
+     * Returns a variant whose first programs are replaced by those of {@code start}. For example, if this finding has
+     * the programs P, Q, R and {@code start} has P, X, the result has P, X, R. This puts back a part that was cut off
+     * with {@link #endingWithProgram} and then changed.
      */
     public Finding withFirstProgramsOf(Finding start) {
         List<Program> programs = new ArrayList<>(programs());
@@ -92,11 +98,12 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Handles a wrong value that is followed by a crash. If the base has the wrong value but no crash, the crash alone
-     * is new, and this returns a finding for it. Otherwise returns null.
+     * Looks for a new crash behind an old bug. This applies if the failure is a wrong value, such as lost data, that is
+     * followed by a crash. If the base has the wrong value but no crash, returns a finding for the crash alone.
+     * Otherwise returns null.
      */
     public @Nullable Finding findNewCrash(Runner tested, Runner base) {
-        // The failure is no crash itself, but has the report of a crash as its detail.
+        // True if the failure is not itself a crash, but carries the report of a later crash.
         boolean isFollowedByCrash = failure.includesCrash() && !failure.source().hasKernelStack();
         if (!isFollowedByCrash) {
             return null;
@@ -117,9 +124,9 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Returns how often the runs of this finding's variants must read the leak counters. A crash that names no call
-     * may need the leak check to appear. This method tries a run without the leak check. If that run crashes too, it
-     * returns 0, which makes all later runs far cheaper.
+     * Returns the number of leak readings with which to run this finding's variants. That is normally
+     * {@link Runner#FEW_LEAK_READINGS}. For a crash that belongs to no call, this method first tries a run without the
+     * leak check. If that run crashes too, the result is 0, which makes all later runs far cheaper.
      */
     public int leakReadingsNeededOn(Runner runner) {
         boolean crashesWithoutLeakCheck = isCrashWithoutCall() && isShownIn(runOn(runner, NO_LEAK_CHECK));
@@ -149,18 +156,19 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Returns the kernel instructions that the last program runs. If the crash comes only after the program, this
-     * includes the kernel's deferred work, and the read of the leak counter's file that crashes.
+     * Returns the kernel instructions that the last program runs. If the expected crash comes only after the program
+     * has ended, the result also covers the kernel's deferred work. If the kernel has crashed while the file of a leak
+     * counter was read, the result covers that read too.
      */
     public BitSet coverageOn(Runner runner) {
         BitSet executed = new BitSet();
         Outcome outcome = runOn(runner, NO_LEAK_CHECK);
         outcome.trace().addCoverageTo(executed);
         if (isCrashWithoutCall() && !outcome.hasCrashed()) {
-            Trace settling = runner.vm().settle();
-            settling.addCoverageTo(executed);
+            Trace deferredWork = runner.vm().settle();
+            deferredWork.addCoverageTo(executed);
             String file = failure.counterFile();
-            if (file != null && settling.end() == Trace.End.DONE) {
+            if (file != null && deferredWork.end() == Trace.End.DONE) {
                 runner.vm().read(file).addCoverageTo(executed);
             }
         }
@@ -187,8 +195,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
             // An earlier program has crashed the kernel.
             return null;
         }
-        // A regression is found by comparing two kernels, so it is not among the failures of one outcome. Look for the
-        // value that the patched kernel has returned instead.
+        // A regression is found by comparing two kernels, so it is not among the failures of one outcome. Instead,
+        // check whether this outcome has the same bad result that the patched kernel had.
         if (Regression.isShownBy(outcome, failure)) {
             return this;
         }
@@ -206,19 +214,19 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * refuses these calls, and so never gets to the bug, would count as fixed.
      */
     public boolean completesAlikeOn(Runner fixed, Runner failing) {
-        Outcome after = fixed.run(earlier, program, /* profile= */ false);
-        Trace before = failing.run(earlier, program, /* profile= */ false).trace();
+        Outcome onFixed = fixed.run(earlier, program, /* profile= */ false);
+        Trace onFailing = failing.run(earlier, program, /* profile= */ false).trace();
         int callsBeforeFailure =
                 failure.call() == Failure.NO_CALL ? program.calls().size() : failure.call() - 1;
         for (int number = 1; number <= callsBeforeFailure; number++) {
-            Trace.Completion was = before.completion(number);
-            Trace.Completion now = after.trace().completion(number);
+            Trace.Completion was = onFailing.completion(number);
+            Trace.Completion now = onFixed.trace().completion(number);
             if (was != null && now != null && !endAlike(was, now)) {
                 return false;
             }
         }
-        // A failure that names no call may come from the leak check, so that check must work on the fixed kernel.
-        return after.isCompleted() && (failure.call() > Failure.NO_CALL || checksLeaksAlike(fixed, failing));
+        // A failure that belongs to no call may come from the leak check, so that check must work on the fixed kernel.
+        return onFixed.isCompleted() && (failure.call() > Failure.NO_CALL || checksLeaksAlike(fixed, failing));
     }
 
     /** Whether a call has the same result in two runs, and has met an injected failure in both or in neither. */
@@ -227,8 +235,9 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Whether the fixed kernel's leak check has no errors beyond the failing kernel's. A counter that cannot be read
-     * does not drift, which would look like a leak that is gone.
+     * Whether the leak check works on the fixed kernel: it must meet no error that the failing kernel does not have
+     * too. An example is a counter that cannot be read. Such a counter never seems to grow, so the leak would seem
+     * fixed.
      */
     private boolean checksLeaksAlike(Runner fixed, Runner failing) {
         List<ExecutorError> errorsOfFailing =

@@ -10,8 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Decides whether a difference between a patched kernel and its base, the kernel without the patch, is real or noise.
- * Failures, regressions, behaviour changes, costs, outcomes of races and results of the user's tests are all decided
- * here.
+ * The difference can be of any kind, such as a failure, a cost or the outcome of a race.
  *
  * <p>Any patch shifts timer ticks, race windows and page frames. So the test is run again in <i>variants</i> that shift
  * these things on purpose. The patch is the cause of a difference only if the base shows it in no variant, and the
@@ -36,20 +35,21 @@ public final class Noise {
     public enum Cause {
         /** The difference is real. */
         PATCH,
-        /** The base shows the same in a variant. */
+        /** The base shows the same behaviour in some variant, so the patch is not needed for it. */
         BASE,
         /** The patched kernel shows it in too few variants. */
         CHANCE,
-        /** The base could not be asked, or the run was interrupted. */
+        /** A run on the base did not get far enough to tell, or the decision was interrupted. */
         UNKNOWN
     }
 
     /**
      * The result of {@link #decide}.
      *
-     * @param witness the variant in which the base has shown the difference; null unless the cause is
+     * @param <V> the type of a variant
+     * @param witness the variant in which the base has behaved like the patched kernel; null unless the cause is
      *     {@link Cause#BASE}
-     * @param answered the number of variants for which the base has given an answer
+     * @param answered the number of variants that have run on the base far enough to tell
      */
     public record Decision<V extends Object>(
             Cause cause, @Nullable V witness, int answered) {
@@ -61,14 +61,16 @@ public final class Noise {
     /**
      * Tries the variants on the base, and then on the patched kernel. Runs no more of them than the decision needs.
      *
-     * @param variants consumed one at a time, so the stream may end once the runs have used up a budget
+     * @param variants consumed one at a time, so a caller can end the stream once the runs have used up its budget
+     * @param onBase runs a variant on the base
+     * @param onPatched runs a variant on the patched kernel, and returns whether it shows the difference
      * @param requiredRepeats in how many variants the patched kernel must show the difference
      */
     public static <V extends Object> Decision<V> decide(
             Stream<V> variants, Function<V, Sighting> onBase, Predicate<V> onPatched, int requiredRepeats, Stop stop) {
         List<V> tried = new ArrayList<>();
-        // Run the variants on the base until it shows the difference or gives no answer. The stream is lazy, so no
-        // later variant runs, and the last element of "tried" is the deciding variant.
+        // Run the variants on the base until an answer is SHOWN or UNKNOWN. The stream is lazy, so no later variant
+        // runs, and the last element of "tried" is the variant with that answer.
         Sighting sighting = variants.map(variant -> {
                     tried.add(variant);
                     return stop.shouldStop() ? Sighting.UNKNOWN : onBase.apply(variant);
@@ -85,7 +87,10 @@ public final class Noise {
         };
     }
 
-    /** Decides a difference that need not repeat in any variant, such as a crash: a correct kernel never crashes. */
+    /**
+     * Decides with runs on the base alone. Use this if seeing the difference once on the patched kernel is enough, as
+     * for a crash: a correct kernel never crashes.
+     */
     public static <V extends Object> Decision<V> decide(Stream<V> variants, Function<V, Sighting> onBase, Stop stop) {
         return decide(variants, onBase, /* onPatched= */ variant -> true, /* requiredRepeats= */ 0, stop);
     }

@@ -13,12 +13,14 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Identifies a bug across runs. A signature is the title of a failure and its <i>prerequisites</i>: the unusual calls
- * and settings that its shrunk program needs. It is written as {@code lost data with fork, madvise.free}. A baseline,
- * the list of known failures, consists of signatures.
+ * Identifies a bug across runs, so that a list of known bugs (a <i>baseline</i>) can name it. A signature is the title
+ * of a failure and its <i>prerequisites</i>: the unusual calls and settings in the shrunk program that shows it. In
+ * {@code lost data with fork, madvise.free}, the title is {@code lost data}, and two prerequisites follow.
  *
  * <p>One bug can shrink to different programs, so a signature also {@linkplain #covers covers} failures with further
- * prerequisites. A crash has no prerequisites. Its title names a function, which is enough to identify it.
+ * prerequisites.
+ *
+ * <p>The signature of a crash has no prerequisites. Its title names a function, which is enough to identify the crash.
  * Prerequisites would also reveal how to crash the kernel.
  */
 public record Signature(String title, SortedSet<String> prerequisites) {
@@ -32,6 +34,7 @@ public record Signature(String title, SortedSet<String> prerequisites) {
     /** The signature of a failure of these programs. */
     public static Signature of(Failure failure, List<Program> programs) {
         SortedSet<String> prerequisites = new TreeSet<>();
+        // A crash, or a broken TLB rule, has a kernel stack. Such a failure gets no prerequisites.
         if (!failure.source().hasKernelStack()) {
             programs.forEach(program -> prerequisites.addAll(prerequisites(program)));
         }
@@ -45,7 +48,9 @@ public record Signature(String title, SortedSet<String> prerequisites) {
         return prerequisites;
     }
 
-    /** Makes free text fit for a title in a baseline, where " with " would start the prerequisites. */
+    /**
+     * Makes free text safe to use as a title. It replaces " with ", which {@link #parse} takes as the end of the title.
+     */
     public static String escape(String text) {
         return text.replace(WITH, ", ");
     }
@@ -57,7 +62,9 @@ public record Signature(String title, SortedSet<String> prerequisites) {
         return new Signature(parts[0], new TreeSet<>(prerequisites));
     }
 
-    /** The prerequisites in one call: its name unless it is an ordinary call, and its unusual arguments. */
+    /**
+     * The prerequisites in one call: its name, unless the call table marks it as ordinary, and its unusual arguments.
+     */
     public static List<String> prerequisites(Call call) {
         List<String> prerequisites = new ArrayList<>();
         CallRow row = CallTable.row(call.type());
@@ -72,7 +79,7 @@ public record Signature(String title, SortedSet<String> prerequisites) {
         return prerequisites;
     }
 
-    /** Adds the word for an argument that a call has, unless the argument is usual. */
+    /** Adds the prerequisite for one argument of a call. Most arguments are usual, and add nothing. */
     private static void addPrerequisiteOf(Arg arg, Call call, List<String> prerequisites) {
         switch (arg) {
             case ORDER -> prerequisites.add("large-folios");
@@ -109,9 +116,10 @@ public record Signature(String title, SortedSet<String> prerequisites) {
 
     /** Whether another signature has the same title, and at least these prerequisites. */
     public boolean covers(Signature other) {
-        // The title of a crash may itself contain " with ", and then parses as a shorter title with prerequisites.
-        boolean spellsOtherTitle = toString().equals(other.title);
-        return spellsOtherTitle || (title.equals(other.title) && other.prerequisites.containsAll(prerequisites));
+        // The title of a crash may itself contain " with ". If this signature was parsed from such a title, parse() has
+        // wrongly split it into a title and prerequisites. toString() joins the two again.
+        boolean isSameUnsplitTitle = toString().equals(other.title);
+        return isSameUnsplitTitle || (title.equals(other.title) && other.prerequisites.containsAll(prerequisites));
     }
 
     @Override

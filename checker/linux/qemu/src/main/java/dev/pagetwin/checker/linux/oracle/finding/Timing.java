@@ -11,9 +11,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Varies the timing of a failing program, to find its failure again on another build of the kernel.
+ * Varies the timing of a failing program, to find its failure again on another build of the kernel. The input is a
+ * {@link Finding}: a failure, with the programs that must run one after the other to cause it.
  *
- * <p>Three arguments of a call depend on the exact build:
+ * <p>Three arguments of a system call in these programs depend on the exact build:
  *
  * <ul>
  *   <li>{@code delay}: after how many instructions of the call a racing thread starts ({@code race}), or the process
@@ -25,8 +26,9 @@ import java.util.stream.Stream;
  * <p>Any patch can shift the window of a race or add an allocation, so that the recorded values miss the bug. A
  * <i>variant</i> is the same {@link Finding} with other values of the three arguments.
  *
- * <p>Budgets are in the unit of {@link Runner#cost()}, an average call. The streams of variants are lazy. The caller
- * runs each variant as it arrives, which raises the runner's cost, and the stream ends when that cost reaches a limit.
+ * <p>The streams of variants are lazy, and the caller runs each variant as it arrives. Each run adds to
+ * {@link Runner#cost()}, whose unit is the work of an average call. A <i>budget</i> is in the same unit. A stream ends
+ * when the runs have used up its budget.
  */
 public final class Timing {
     /**
@@ -63,8 +65,8 @@ public final class Timing {
     }
 
     /**
-     * Removes the timed events from one program, by setting their arguments to 0. That can leave a call in a state for
-     * which the specification does not define it, and such calls are dropped.
+     * Removes the races, signals and injected failures from one program, by setting their arguments to 0. That can
+     * leave a later call with undefined behaviour, and such calls are dropped.
      */
     private static Program withoutTimedEvents(Program program) {
         return program.map(call -> call.with(Arg.RACE, 0)
@@ -81,9 +83,8 @@ public final class Timing {
     }
 
     /**
-     * Returns the variants with another fail-nth or delay. First, one call at a time is changed, from the last call
-     * backwards. Then all calls are shifted together. Each of the two phases has {@code budget} to spend on this
-     * runner.
+     * Returns the variants of a finding, in two phases. The first phase changes one call at a time, from the last call
+     * backwards. The second phase shifts all calls together. Each phase has {@code budget} to spend on this runner.
      */
     public static Stream<Finding> variants(Runner runner, Finding finding, int budget) {
         long firstPhaseLimit = runner.cost() + budget;
@@ -91,8 +92,8 @@ public final class Timing {
         // Each group of variants is made only when it is reached, since making one takes runs of the kernel.
         List<Supplier<Stream<Finding>>> groups = new ArrayList<>();
         for (int program = finding.earlier().size(); program >= 0; program--) {
-            // Only the last program of a finding can be retimed, so cut the finding off after this program.
-            // The remaining programs are appended to each variant again.
+            // CallRetiming changes only the last program of a finding. So cut the finding off after this program.
+            // withFirstProgramsOf() then appends the later programs to each variant again.
             Finding part = finding.endingWithProgram(program);
             for (int call = part.program().calls().size() - 1; call >= 0; call--) {
                 int index = call;
@@ -129,10 +130,11 @@ public final class Timing {
         List<Finding> variants = new ArrayList<>();
         for (int steps : shiftsBySize(maxSteps).toArray()) {
             for (int allocations : shiftsBySize(maxAllocations).toArray()) {
+                int delayShift = steps * DELAY_SHIFT_STEP;
                 variants.add(finding.withLastProgram(finding.program()
                         .map(call -> shifted(call, Arg.FAIL_NTH, allocations))
-                        .map(call -> shifted(call, Arg.DELAY, steps * DELAY_SHIFT_STEP))
-                        .map(call -> shifted(call, Arg.RESUME, steps * DELAY_SHIFT_STEP))));
+                        .map(call -> shifted(call, Arg.DELAY, delayShift))
+                        .map(call -> shifted(call, Arg.RESUME, delayShift))));
             }
         }
         return variants.stream();
@@ -164,7 +166,7 @@ public final class Timing {
         return variants;
     }
 
-    /** The variants in which another allocation fails. */
+    /** The variants with another fail-nth, for each call of each program in turn. */
     public static Stream<Finding> allocationVariants(Runner runner, Finding finding) {
         return IntStream.rangeClosed(0, finding.earlier().size())
                 .mapToObj(finding::endingWithProgram)

@@ -16,8 +16,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Words the mappings, frames and swap slots of a real kernel's state, for the message of a broken invariant. An example
- * is "frame 0x4a2 (map count 1, 2 references) with 1 PTE".
+ * Describes the mappings, frames and swap slots of a real kernel, for the message about a broken invariant. An example
+ * is "frame 0x4a2 (map count 1, 2 references) with 1 PTE". Our QEMU plugin has read these objects from the guest's
+ * memory.
  */
 public final class GuestStatePhrases {
     private final GuestState guest;
@@ -27,14 +28,15 @@ public final class GuestStatePhrases {
     }
 
     /**
-     * Describes the mapping, slot or frame at which the first check has failed.
+     * Describes the first mapping, slot or frame for which an invariant does not hold.
      *
-     * <p>The specification names a place by a list of ids, such as a process and an address. The type of the last id
-     * gives the kind of object, and the number of that id is the index in the guest's list of
-     * such objects, since {@code StateAbstraction} numbers them in this way.
+     * <p>The invariant was checked on a copy of the guest's state in the specification's types, which
+     * {@code StateAbstraction} has made. So the result names each object by an id of the specification, whose number is
+     * an index into the guest's lists. For example, {@code Pfn} 3 stands for {@code guest.frames().get(3)}.
      */
     public String describeFailedPlace(Checks checks) {
-        // checks.broken() lists the places at which the invariant does not hold.
+        // checks.broken() lists the places at which the invariant does not hold. A place is a list of ids, such as a
+        // process and an address. The last id names the object.
         List<Object> place = checks.broken().get(0).parts();
         Object id = place.isEmpty() ? null : place.get(place.size() - 1);
         if (id instanceof Va va) {
@@ -47,12 +49,13 @@ public final class GuestStatePhrases {
             return describe(guest.slots().get(slot.index()));
         }
         if (id instanceof Offset offset) {
-            // An offset is a place in the specification's only file. That file has frame n at offset n, and then the
-            // swap slots. A placeholder stands in for frame 0 if the guest has no frame.
-            int frames = Math.max(1, guest.frames().size());
-            return offset.index() < frames
+            // An offset is a position in the specification's only file. The copy puts the guest's frames into that
+            // file, and the swap slots after them: with 3 frames, offset 2 is frame 2 and offset 3 is slot 0. If the
+            // guest has no frame, a placeholder takes offset 0.
+            int firstSlotOffset = Math.max(1, guest.frames().size());
+            return offset.index() < firstSlotOffset
                     ? describe(guest.frames().get(offset.index()))
-                    : describe(guest.slots().get(offset.index() - frames));
+                    : describe(guest.slots().get(offset.index() - firstSlotOffset));
         }
         // One case remains: a free swap slot that still has the saved MTE tags of its page. There the id is a string,
         // the name of the slot.
@@ -91,11 +94,11 @@ public final class GuestStatePhrases {
         long mappings = guest.mappings().stream()
                 .filter(mapping -> mapping.pfn() == frame.pfn())
                 .count();
-        return "frame 0x" + Long.toHexString(frame.pfn()) + " ("
-                + Stream.of(Flag.values())
-                        .filter(frame::is)
-                        .map(flag -> Output.lowerCaseName(flag) + ", ")
-                        .collect(Collectors.joining())
+        String flags = Stream.of(Flag.values())
+                .filter(frame::is)
+                .map(flag -> Output.lowerCaseName(flag) + ", ")
+                .collect(Collectors.joining());
+        return "frame 0x" + Long.toHexString(frame.pfn()) + " (" + flags
                 + (frame.slot() == GuestState.NO_SLOT ? "" : "in the swap cache, ")
                 + "map count " + frame.mapcount() + ", " + Phrases.count(frame.references(), "reference") + ") with "
                 + Phrases.count(mappings, "PTE");

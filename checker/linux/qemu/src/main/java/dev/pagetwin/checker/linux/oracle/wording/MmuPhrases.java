@@ -10,7 +10,8 @@ import dev.pagetwin.spec.monitor.MmuRule;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Words page table stores, TLB invalidations and page table entries, for the report of a broken TLB rule.
+ * Describes page table stores, TLB invalidations and page table entries. The phrases go into the report about a kernel
+ * that has broken one of the architecture's rules for page tables and TLBs, such as break-before-make.
  *
  * <p>In Arm's terms, a TLBI is the instruction that invalidates TLB entries, a DSB is the barrier that waits for it,
  * and an ASID names an address space.
@@ -25,12 +26,14 @@ public final class MmuPhrases {
     /** Describes a store, as in "a store clears the PTE of 0x1000 in ASID 2". */
     public String describeStore(Stored store, MmuRule brokenRule) {
         Entry entry = store.entry();
-        // A plain store is one that is not an atomic exchange, which is how a dirty bit gets lost.
+        // A kernel loses a dirty bit if it overwrites a PTE with a plain store instead of an atomic exchange. So for
+        // that rule, the text points out that the store is plain.
         String subject = brokenRule == MmuRule.NO_LOST_DIRTY_BIT ? "a plain store" : "a store";
         return subject + " " + verb(store) + " " + level(entry) + " of " + hex(entry.page() * pageSize) + " in ASID "
                 + entry.asid();
     }
 
+    /** Chooses the verb from the entry before and after the store. Null stands for an invalid entry. */
     private static String verb(Stored store) {
         if (store.now() == null) {
             return "clears";
@@ -47,7 +50,11 @@ public final class MmuPhrases {
         return entry.pages() == ptesPerTable ? "the PMD" : "an upper entry";
     }
 
-    /** Says why a TLB invalidation does not remove the stale translation. */
+    /**
+     * Says why a stale translation may still be in a TLB.
+     *
+     * @param flush the TLBI that has failed to remove the translation; null if there was none
+     */
     public String describeShortfall(Breach.Shortfall shortfall, @Nullable Invalidated flush) {
         String tlbi = flush == null ? "" : "a TLBI of " + scope(flush) + " ";
         return switch (shortfall) {
@@ -74,8 +81,8 @@ public final class MmuPhrases {
     }
 
     /**
-     * Describes what a TLB may hold: the old entry, the present entry, or both. An invalid (null) entry is never in a
-     * TLB.
+     * Describes what a TLB may hold after a store: the old entry, the new entry, or both. An invalid (null) entry is
+     * never in a TLB.
      */
     public static String describeTlb(@Nullable Descriptor old, @Nullable Descriptor now) {
         if (old == null) {
