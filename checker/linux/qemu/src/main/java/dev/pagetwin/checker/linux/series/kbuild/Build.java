@@ -9,13 +9,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A built kernel in the cache. Its files never change.
+ * A built kernel in pagetwin's cache. Its files never change.
  *
- * @param directory holds the files below, and whatever is derived from them
- * @param sourceRoot the directory that the debug information has in front of each path of the tree
- * @param inputs the source files and headers that the compiler read for this kernel, relative to the tree
- * @param notes what the summary has to say about the config, such as the options that were switched on
- * @param compiled the number of files that were compiled for this request
+ * @param directory holds the Image, vmlinux, the config and related files, and any data that is later computed from
+ *     them
+ * @param sourceRoot the root of the kernel's source tree, as the debug information spells it
+ * @param inputs the source files and headers that the compiler read for this kernel, relative to the source tree
+ * @param notes remarks about the config for the user, such as the options that were switched on
+ * @param compiled the number of files that this run had to compile to get the kernel
  */
 public record Build(Path directory, String sourceRoot, Set<String> inputs, List<String> notes, int compiled) {
     public Path image() {
@@ -35,17 +36,19 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
         return directory.resolve("vmlinux");
     }
 
+    /** Returns the addresses of kernel variables and the offsets of fields, which pagetwin's QEMU plugin needs. */
     public Layout layout() {
         return Layout.parse(Directories.readLatin1(directory.resolve("layout")));
     }
 
-    /** Returns a path of the debug information relative to the tree, or unchanged if it lies outside. */
+    /** Makes a path from the debug information relative to {@link #sourceRoot}. A path outside that root is kept. */
     public String relative(String file) {
         Path root = Path.of(sourceRoot).normalize();
         Path path = Path.of(file).normalize();
         return (path.startsWith(root) ? root.relativize(path) : path).toString();
     }
 
+    /** The file that lists the compiler's warnings. */
     Path warnings() {
         return directory.resolve("warnings");
     }
@@ -54,7 +57,7 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
         return directory.resolve("config");
     }
 
-    /** Returns the kernel's release. The config's heading has it, so no boot is needed. */
+    /** Returns the kernel's release, from the config's heading: {@code Linux/arm64 6.12.0 Kernel Configuration}. */
     public String release() {
         Matcher heading = Pattern.compile("Linux/\\w+ (\\S+)").matcher(Directories.readLatin1(config()));
         return heading.find() ? String.valueOf(heading.group(1)) : "unknown";

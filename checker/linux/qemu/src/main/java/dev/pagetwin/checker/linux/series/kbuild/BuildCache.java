@@ -28,10 +28,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * compiled. Several processes may use the cache at once:
  *
  * <ul>
- *   <li>A process that uses an entry holds a <em>lease</em> on it until {@link #close}. A lease is a shared file lock
- *       ({@link Leases}). Eviction needs the same lock exclusively, so an entry with a lease is never evicted.
- *   <li>Only one build at a time may change a workspace; see {@link #tryRunLocked}.
- *   <li>Entries are published and deleted by renaming, so that an interruption never leaves a partial entry.
+ *   <li>A process that uses an entry holds a <em>lease</em> on it until {@link #close}. Many processes can lease the
+ *       same entry, and a leased entry is never evicted. {@link Leases} implements this with file locks.
+ *   <li>A workspace also has a lock of its own, so that only one build at a time changes it; see {@link #tryRunLocked}.
+ *   <li>Entries are created and deleted by renaming, so that an interruption never leaves a partial entry.
  * </ul>
  *
  * <p>{@link #trim} evicts the least recently used entries when the cache is over its limit.
@@ -59,7 +59,7 @@ public final class BuildCache implements Closeable {
         WORKSPACES,
         /** One {@link Build} for each cache key. */
         KERNELS,
-        /** The digests of each tree's files; see {@link Snapshot}. */
+        /** For each source tree, the digests of its files; see {@link Snapshot}. */
         INDEXES,
         /** Other cached results, such as those of compile tests. */
         RESULTS,
@@ -78,7 +78,6 @@ public final class BuildCache implements Closeable {
      * @throws dev.pagetwin.checker.common.host.SetupException if the path cannot be resolved
      */
     public BuildCache(Path cacheDirectory) {
-
         try {
             root = cacheDirectory.resolve("builds").toFile().getCanonicalFile().toPath();
         } catch (IOException e) {
@@ -175,15 +174,16 @@ public final class BuildCache implements Closeable {
     private long sizeOf(Path entry) throws IOException {
         Path sizeFile = entry.resolve(SIZE_FILE);
         if (entry.startsWith(directory(Kind.WORKSPACES)) && !Files.exists(sizeFile)) {
-            tryRunLocked(entry, locked -> {
-                // The directory's time tells trim() when it was last used, so writing the size must not change it.
+            tryRunLocked(entry, lockedWorkspace -> {
+                // Creating the file changes the directory's modification time, which trim() takes for the time of its
+                // last use. So restore that time.
                 FileTime lastUse = Files.getLastModifiedTime(entry);
                 StateFiles.write(sizeFile, Long.toString(Directories.totalBytes(entry)));
                 Files.setLastModifiedTime(entry, lastUse);
             });
         }
-        // The file is missing for other kinds of entry, and for a workspace that another build has locked. The entry is
-        // then measured now.
+        // Without a size file, measure the entry now. That happens if the entry is not a workspace, or if another build
+        // holds the workspace's lock.
         String storedSize = StateFiles.read(sizeFile);
         boolean isNumber = storedSize.matches("\\d{1,18}");
         return isNumber ? Long.parseLong(storedSize) : Directories.totalBytes(entry);
@@ -230,7 +230,7 @@ public final class BuildCache implements Closeable {
     }
 
     /**
-     * Deletes all builds, and returns the bytes freed.
+     * Deletes all entries, and returns the bytes freed.
      *
      * @throws BadInput at the first entry that is in use or cannot be deleted
      */
@@ -242,7 +242,6 @@ public final class BuildCache implements Closeable {
                     throw new BadInput(entry + ": in use by a running command; try again when it has ended");
                 }
             }
-
         } catch (IOException e) {
             throw new BadInput(root + ": cannot be cleaned, " + Output.reason(e));
         }
@@ -250,8 +249,8 @@ public final class BuildCache implements Closeable {
     }
 
     /**
-     * Lets {@code work} fill a temporary directory, and then renames that to the entry. An interruption leaves only a
-     * directory in the trash, which is evicted later.
+     * Creates or replaces an entry. {@code work} fills a temporary directory in the trash, which is then renamed to
+     * {@code entry}. An interruption leaves only that temporary directory, and {@link #trim} can evict it later.
      */
     void publish(Path entry, Directories.Work work) throws IOException {
         Path staged = Files.createDirectories(newTrashEntry());
@@ -276,14 +275,14 @@ public final class BuildCache implements Closeable {
         }
     }
 
-    /** Returns an unused path in the trash. Its lease keeps other processes from evicting it meanwhile. */
+    /** Returns an unused path in the trash. The path is leased, so that no other process evicts it while we use it. */
     private Path newTrashEntry() throws IOException {
         return lease(Kind.TRASH, UUID.randomUUID().toString());
     }
 
     /**
-     * Takes a workspace's lock, and calls {@code work.fill} with the workspace. Returns false without waiting if
-     * another thread or process holds the lock.
+     * Runs {@code work} on a workspace's directory, while holding the workspace's lock. Returns false without waiting
+     * if another thread or process holds the lock.
      */
     boolean tryRunLocked(Path workspace, Directories.Work work) throws IOException {
         return new WorkspaceLock(root.resolve("locks")).tryRunLocked(workspace, work);

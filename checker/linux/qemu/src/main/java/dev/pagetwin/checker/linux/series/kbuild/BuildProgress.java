@@ -12,13 +12,16 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Reports a build's progress, and ends the build if the user asks to stop. The time left is estimated from the sizes of
- * the source files that make has started, and of those that remain.
+ * Reports a kernel build's progress, and ends the build if the user asks to stop.
+ *
+ * <p>To estimate the time left, it compares the <em>work</em> of the files that make has started with the work that
+ * remains. The unit of work is the effort of compiling one byte of source.
  */
 final class BuildProgress {
-    /** The fixed cost of compiling a file, mostly for its headers. Work is counted in bytes of source. */
+    /** The work that every file costs in addition to its own size, mostly for its headers. */
     private static final long FILE_WORK = 20_000;
 
+    /** The work of linking the kernel. */
     private static final long LINK_WORK = 10 * FILE_WORK;
 
     /** How long this machine's speed is measured before the first estimate. */
@@ -34,6 +37,8 @@ final class BuildProgress {
 
     private final Progress progress;
     private final Stop stop;
+
+    /** The text that {@link #announce} puts in front of each report; empty if there is none. */
     private String notice = "";
 
     BuildProgress(Progress progress, Stop stop) {
@@ -46,34 +51,40 @@ final class BuildProgress {
         notice = text + "; ";
     }
 
-    /** Reports a step without a time estimate. Throws as {@link #checkStop} does. */
+    /** Reports what the build is doing, without a time estimate. Also calls {@link #checkStop}. */
     void reportPhase(String message) {
         checkStop();
         progress.at(notice + message, /* steps= */ 0, /* max= */ 0);
     }
 
     /**
-     * Starts the time estimate for compiling some objects, which are named by their paths without the suffix.
+     * Starts the time estimate for compiling some objects. Each object is named by its stem, such as {@code mm/rmap}.
      *
      * @return a callback that reports the progress, given the objects that make has started so far
      */
     Consumer<List<String>> startEstimate(Path tree, List<String> objects) {
         Map<String, Long> workByObject = new HashMap<>();
-        objects.forEach(stem -> workByObject.put(
-                stem, estimateWork(stem, tree.resolve(stem + ".c").toFile().length())));
-        long start = System.nanoTime();
-        return started -> reportEstimate(workByObject, started, (System.nanoTime() - start) / 1e9);
+        for (String stem : objects) {
+            long sourceBytes = tree.resolve(stem + ".c").toFile().length();
+            workByObject.put(stem, estimateWork(stem, sourceBytes));
+        }
+        long startNanos = System.nanoTime();
+        return started -> reportEstimate(workByObject, started, /* seconds= */ (System.nanoTime() - startNanos) / 1e9);
     }
 
     /**
-     * Estimates the work of compiling a file. Most of the kernel is compiled with {@code -O1}. A few directories get
-     * {@code -O2}, so the size of their files counts double.
+     * Estimates the work of compiling a file. pagetwin compiles most of the kernel with {@code -O1}. A few directories
+     * get the slower {@code -O2}, so the size of their files counts double.
      */
     private static long estimateWork(String path, long bytes) {
         return FILE_WORK + bytes * (path.matches("(mm|arch|kernel/sched)/.*") ? 2 : 1);
     }
 
-    /** Reports the progress after some seconds, given each object's work and the objects that make has started. */
+    /**
+     * Reports the progress, and the time left. An object counts as done as soon as make has started it.
+     *
+     * @param seconds the time since make began
+     */
     void reportEstimate(Map<String, Long> workByObject, List<String> started, double seconds) {
         List<String> startedTargets =
                 started.stream().filter(workByObject::containsKey).distinct().toList();
@@ -102,7 +113,7 @@ final class BuildProgress {
         }
     }
 
-    /** Waits between two polls. */
+    /** Sleeps briefly. Loops that wait for a process or a lock call this between two checks. */
     static void pause() {
         LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }

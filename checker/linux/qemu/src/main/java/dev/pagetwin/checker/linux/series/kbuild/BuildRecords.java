@@ -21,19 +21,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Reads what a build has recorded about the object files that are currently in the workspace: which targets belong to
- * the kernel, which warnings they gave, and which sources they read. kbuild keeps a target's command and dependencies
- * in a {@code .cmd} file beside it; see {@link KbuildTarget}. Targets are paths relative to the object directory.
+ * Reads what the last kernel build has recorded in the workspace, the directory in which kernels are built. It tells
+ * which targets belong to the kernel, which warnings they gave, and which sources they read.
+ *
+ * <p>A <em>target</em> is a file that make produces, named relative to make's output directory. For the target {@code
+ * mm/rmap.o}, kbuild keeps the command and the dependencies in {@code mm/.rmap.o.cmd}; see {@link KbuildTarget}.
  */
 record BuildRecords(Workspace workspace) {
-    /** The objects that are part of the kernel but in no archive, because they have a link step of their own. */
+    /** The objects that are in the kernel although {@link #linkedObjects} lacks them, as they are linked separately. */
     private static final Pattern LINKED_APART =
             Pattern.compile("/(vdso\\w*|pi|nvhe|libstub)/|\\.nvhe\\.o|version-timestamp");
 
     /** The name of the .cmd file of an object, an assembly file or a linker script. */
     private static final Pattern COMPILER_COMMAND_FILE = Pattern.compile("\\..+\\.(o|s|lds)\\.cmd");
 
-    /** Returns the targets that were compiled for the last kernel, without the leftovers of earlier kernels. */
+    /**
+     * Returns the targets that were compiled for the last kernel. Objects that are left over from earlier kernels are
+     * omitted: they still have a .cmd file, but are no longer linked.
+     */
     List<String> targets(Toolchain tools) {
         Set<String> linked = linkedObjects(tools);
         List<String> targets = new ArrayList<>();
@@ -45,8 +50,8 @@ record BuildRecords(Workspace workspace) {
                         .toString();
                 boolean isLinked =
                         linked.contains(target) || LINKED_APART.matcher(target).find();
-                // A target that is not an object is a generated file, such as a linker script. It is never a member of
-                // an archive, so it is always kept.
+                // A target that is not an object is a generated file, such as a linker script. The archives cannot tell
+                // us whether it is still in use, so it is always included.
                 if (isLinked || !target.endsWith(".o")) {
                     targets.add(target);
                 }
@@ -55,7 +60,9 @@ record BuildRecords(Workspace workspace) {
         return targets;
     }
 
-    /** Returns the compiler's distinct warnings for these targets, each as a {@link Warning#toCacheLine}. */
+    /**
+     * Returns the compiler's distinct warnings for these targets, in the one-line form of {@link Warning#toCacheLine}.
+     */
     List<String> warnings(List<String> targets) throws IOException {
         Map<String, String> lineByText = new LinkedHashMap<>();
         for (String target : targets) {
@@ -67,8 +74,8 @@ record BuildRecords(Workspace workspace) {
     }
 
     /**
-     * Returns the sources and headers of these targets. The answer for each top directory is cached until a .cmd file
-     * below it changes.
+     * Returns the sources and headers of these targets. Reading all .cmd files is slow, so the result is cached for
+     * each top-level directory, such as {@code mm}, until a .cmd file below that directory changes.
      */
     Set<String> inputs(List<String> targets) throws IOException {
         Map<String, List<Path>> byTopDirectory = new HashMap<>();
@@ -81,12 +88,12 @@ record BuildRecords(Workspace workspace) {
         Map<String, String> cached = StateFiles.readMap(cacheFile);
         Map<String, String> current = new HashMap<>();
         for (List<Path> commandFiles : byTopDirectory.values()) {
-            // The key covers the paths and times of one top directory's .cmd files.
+            // The key changes if a .cmd file below this directory is added, removed or rewritten.
             String key = Digest.of(commandFiles.stream()
                     .map(file -> file + " " + file.toFile().lastModified())
                     .collect(Collectors.joining()));
-            String inputs = cached.get(key);
-            current.put(key, inputs == null ? String.join("\n", sourcesIn(commandFiles)) : inputs);
+            String cachedInputs = cached.get(key);
+            current.put(key, cachedInputs == null ? String.join("\n", sourcesIn(commandFiles)) : cachedInputs);
         }
         StateFiles.writeMap(cacheFile, current);
         return new TreeSet<>(current.values().stream().flatMap(String::lines).toList());
@@ -121,6 +128,7 @@ record BuildRecords(Workspace workspace) {
         Set<String> linked = new HashSet<>();
         for (String archive : List.of("vmlinux.a", "lib/lib.a", "arch/arm64/lib/lib.a")) {
             Path file = workspace.objects().resolve(archive);
+            // The two libraries are optional. A missing vmlinux.a is an error, which ar reports.
             if (archive.equals("vmlinux.a") || Files.exists(file)) {
                 String members =
                         tools.run(workspace.objects(), "ar", "t", archive).outputOrThrow(file + ": cannot be read, ");

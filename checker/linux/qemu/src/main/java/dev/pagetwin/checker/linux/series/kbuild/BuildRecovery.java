@@ -15,20 +15,28 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Deletes the half-written files that an interrupted make leaves among the object files of a workspace. They are newer
- * than their sources, so the next make would trust them.
+ * Deletes the half-written files that an interrupted make leaves in the workspace, the directory in which kernels are
+ * built. Such files are newer than their sources, so the next make would take them for up to date.
  *
- * <p>A marker file exists while make runs. If a later run finds the marker, make was interrupted. All files that are
- * newer than the marker are then deleted, except finished objects. Files with visible damage are deleted in any case,
- * because a crash of the host or an older pagetwin leaves no marker. A repair may itself be interrupted.
+ * <p>{@link #repair} finds them in two ways:
+ *
+ * <ul>
+ *   <li>A marker file exists while make runs. If a later run finds the marker, make was interrupted. All files that are
+ *       newer than the marker are then deleted, except for objects that make has finished.
+ *   <li>Files with visible damage are deleted even without a marker. The marker may have been lost in a crash of the
+ *       machine, and older versions of pagetwin wrote none.
+ * </ul>
+ *
+ * <p>A <em>target</em> is a file that make produces. The last step of its recipe writes its {@code .cmd} file.
  */
 record BuildRecovery(Workspace workspace) {
     /**
-     * Kconfig replaces the files here atomically. Their times tell make which options have changed, so they must stay.
+     * The directory of Kconfig's stamp files, which {@link #repair} leaves alone. Kconfig replaces them atomically, so
+     * they are never half written. And make needs their times, to tell which options have changed.
      */
     private static final String KCONFIG_STAMPS = "include/config";
 
-    /** Sets the marker. Call this before a program may write to the objects. */
+    /** Creates the marker. Call this before starting a program that writes to make's output directory. */
     void beginWriting() throws IOException {
         if (Files.exists(marker())) {
             repair();
@@ -36,14 +44,14 @@ record BuildRecovery(Workspace workspace) {
         StateFiles.write(marker(), "");
     }
 
-    /** Removes the marker. Call this only if the program has ended by itself. */
+    /** Removes the marker. Call this only if that program has ended without being interrupted. */
     void endWriting() throws IOException {
         Files.deleteIfExists(marker());
     }
 
     /**
-     * Deletes the targets that cannot be trusted. If there are any, the record of the last build is dropped too, so
-     * that the next build runs a whole make.
+     * Deletes the targets that may be half written. The marker is removed last, so the next run repeats an interrupted
+     * repair.
      */
     void repair() throws IOException {
         List<Path> files = new ArrayList<>(Directories.filesBelow(workspace.objects()));
@@ -54,6 +62,8 @@ record BuildRecovery(Workspace workspace) {
             untrusted.addAll(unfinishedTargets(files));
         }
         if (!untrusted.isEmpty()) {
+            // The next build must not take the shortcut of rerunning only a few recorded sub-makes. Make it walk all
+            // Makefiles, so that it rebuilds the deleted targets.
             workspace.activeSet().markBuildIncomplete();
             workspace.cache().discard(workspace.recordedSubMakes());
             for (KbuildTarget target : untrusted) {
@@ -73,7 +83,9 @@ record BuildRecovery(Workspace workspace) {
         Set<KbuildTarget> damaged = new HashSet<>();
         for (Path file : files) {
             KbuildTarget target = KbuildTarget.owning(file);
-            if (target.file().equals(file) && isDamaged(target, buildCompleted)) {
+            // A file such as .rmap.o.cmd also belongs to the target rmap.o. Check each target only once.
+            boolean isTargetItself = target.file().equals(file);
+            if (isTargetItself && isDamaged(target, buildCompleted)) {
                 damaged.add(target);
             }
         }
@@ -89,16 +101,17 @@ record BuildRecovery(Workspace workspace) {
         if (target.isObject() || file.endsWith("vmlinux")) {
             return !ElfFile.isComplete(file);
         }
-        // A completed build has used every file that it made, so they are intact. The Image is the exception, since no
-        // later step reads it.
+        // If the build completed, a later step has read each remaining file successfully, so the file is intact. The
+        // exception is the Image, the final product, which no step reads.
         if (buildCompleted && !file.endsWith(Make.IMAGE)) {
             return false;
         }
-        // Some generated sources and archives have no .cmd file, so only their size shows damage. Files whose names
-        // start with a dot are excluded, as they are timestamps and always empty.
-        boolean needsContents =
+        // A target that is newer than its .cmd file is unfinished. But some generated .c, .h and .a files have no .cmd
+        // file, so we also treat an empty file as damaged. The \w excludes names that start with a dot: those files are
+        // timestamps, and always empty.
+        boolean mustNotBeEmpty =
                 file.endsWith(Make.IMAGE) || Directories.name(file).matches("\\w.*\\.[ach]");
-        return target.isNewerThanCommandFile() || (needsContents && Files.size(file) == 0);
+        return target.isNewerThanCommandFile() || (mustNotBeEmpty && Files.size(file) == 0);
     }
 
     /** Returns the targets that were written after the marker, without the objects whose recipes have finished. */
@@ -115,7 +128,10 @@ record BuildRecovery(Workspace workspace) {
         return unfinished;
     }
 
-    /** Whether a target is an object whose recipe ran to its last step, which writes the .cmd file. */
+    /**
+     * Whether a target is an object whose recipe ran to its end, and so has written the .cmd file. With {@code
+     * CONFIG_MODVERSIONS}, the recipe must also have appended the symbol versions to that file.
+     */
     private static boolean isFinishedObject(KbuildTarget target, boolean modversions) throws IOException {
         return target.isObject()
                 && Files.isRegularFile(target.file())

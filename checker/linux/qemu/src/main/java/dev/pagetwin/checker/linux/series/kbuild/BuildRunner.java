@@ -19,33 +19,43 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /**
- * Runs one command of a kernel build for {@link Make}, with its output in the workspace's log. The command may run code
- * of an untrusted series, and may be interrupted at any time. Therefore:
+ * Runs one command of a kernel build for {@link Make}, and logs its output in the workspace, the directory in which
+ * kernels are built. The command may run code from an untrusted patch series, and may be interrupted at any time.
+ * Therefore:
  *
  * <ul>
- *   <li>It runs in a sandbox, in which it can write only the objects and the precompiled headers.
- *   <li>A supervisor ends all its processes when the user stops the build or the JVM dies.
- *   <li>It holds the {@link WriterLock}, so that a later run can wait for any process that survives.
- *   <li>{@link BuildRecovery} is told when it begins and ends, so that the next build can delete half-written files.
+ *   <li>The command runs in a sandbox, in which it can write only make's output directory and the precompiled headers.
+ *   <li>A small shell script, the {@link #SUPERVISOR}, kills all its processes when the user stops the build or the JVM
+ *       dies.
+ *   <li>Its processes hold the {@link WriterLock}. If any of them survives, a later run can wait for it on that lock.
+ *   <li>{@link BuildRecovery} is told when the command begins and ends, so that the next build can delete half-written
+ *       files.
  * </ul>
  *
- * @param filesWithoutPch the C files that are compiled exactly as kbuild asks, without the precompiled header
+ * @param filesWithoutPch the C files that are compiled exactly as kbuild asks. Other files may get a precompiled header
+ *     (PCH)
  */
 record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, BuildProgress progress) {
     /**
-     * A shell script that runs its arguments as a command. A background job waits for the end of stdin, which is a pipe
-     * from the JVM, and then kills the whole process group. So the build ends even if the JVM is killed.
+     * A shell script that runs its arguments as a command. The script's stdin is a pipe from the JVM. When that pipe is
+     * closed, the script kills its whole process group. So the build ends even if the JVM is killed.
      */
-    private static final String SUPERVISOR = "exec 3<&0; (read -r <&3; kill 0) & trap : TERM; \"$@\" </dev/null 3<&-";
+    private static final String SUPERVISOR = "exec 3<&0; " // keep the pipe as descriptor 3
+            + "(read -r <&3; kill 0) & " // in the background: wait until it is closed, then kill the group
+            + "trap : TERM; " // survive that signal, to wait for the command
+            + "\"$@\" </dev/null 3<&-"; // run the command, without the pipe
 
     private static final int POLLS_PER_REPORT = 10;
 
-    /** Runs a program that writes to the objects, and shows {@code phase} as the progress. */
+    /** Runs a program that writes to make's output directory, and shows the text {@code phase} as the progress. */
     MakeOutput run(List<String> environment, List<String> program, String phase) throws IOException {
         return run(environment, program, soFar -> progress.reportPhase(phase));
     }
 
-    /** Runs a program that writes to the objects. The watcher gets its output so far, about once a second. */
+    /**
+     * Runs a program that writes to make's output directory. About once a second, {@code watcher} gets the text that
+     * the program has printed so far.
+     */
     MakeOutput run(List<String> environment, List<String> program, Consumer<MakeOutput> watcher) throws IOException {
         installWrappers();
         BuildRecovery recovery = new BuildRecovery(workspace);
@@ -55,17 +65,19 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
         // which the sources and the config cannot change.
         Directories.delete(workspace.precompiled());
         Files.createDirectories(workspace.precompiled());
-        MakeOutput output = readLog(runLogged(sandboxedCommand(environment, program), watcher));
+        int status = runLogged(sandboxedCommand(environment, program), watcher);
+        MakeOutput output = readLog(status);
         finish(output, recovery);
         Directories.delete(workspace.precompiled());
         return output;
     }
 
     /**
-     * Accepts the files that a program has written, unless the user, a signal or a problem of the host has cut it
-     * short.
+     * Cleans up after a program has ended, and tells {@code recovery} that no file is half written. If the program was
+     * cut short, this method throws instead, and the next build repairs the files.
      *
-     * @throws Unsupported if a signal or the host cut it short; the next build then repairs the objects
+     * @throws Unsupported if the user, a signal or a problem of this machine (such as a full disk) cut the program
+     *     short
      */
     void finish(MakeOutput output, BuildRecovery recovery) throws IOException {
         progress.checkStop();
@@ -110,7 +122,8 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
             }
         } finally {
             process.getOutputStream().close();
-            // Closing stdin has made the supervisor end the process group. A sandbox is killed as well.
+            // The line above closed the process's stdin, so the supervisor now kills the process group. If the sandbox
+            // is enabled, kill the sandbox too.
             if (tools.sandbox().confines()) {
                 tools.sandbox().kill(process);
             }
@@ -131,7 +144,9 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
         }
     }
 
-    /** Writes the {@link Make#RESOURCES} into the workspace, unless they are there already. */
+    /**
+     * Writes our wrappers for the compiler and for make ({@link Make#RESOURCES}) into the workspace, if they differ.
+     */
     private void installWrappers() throws IOException {
         for (String name : Make.RESOURCES) {
             Path file = workspace.directory().resolve(name);
@@ -147,9 +162,10 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
         return new MakeOutput(StateFiles.read(workspace.log()).replace(workspace.source() + "/", ""), status);
     }
 
-    /** Wraps a program in the writer lock, the supervisor, its environment and the sandbox, from the inside out. */
+    /** Returns the command line for a program. It nests as: sandbox, environment, supervisor, writer lock, program. */
     private List<String> sandboxedCommand(List<String> environment, List<String> program) throws IOException {
         List<String> command = new ArrayList<>(environment);
+        // These variables are read by our wrappers for the compiler and for make.
         command.add("PAGETWIN_PCH=" + workspace.precompiled());
         command.add("PAGETWIN_STEPS=" + workspace.recordedSubMakes());
         command.add("PAGETWIN_CHANGED=" + String.join(" ", filesWithoutPch));

@@ -15,15 +15,20 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Runs Kconfig to turn a {@link ConfigRequest} into a workspace's .config. Kconfig silently drops an option whose
- * dependencies are not met, so the result is compared with the request. An option that pagetwin requires must have
- * taken effect, and so must each option in the user's config fragment. Other differences become notes.
+ * Runs Kconfig to make the .config for a kernel build. The {@link ConfigRequest} combines the options that pagetwin
+ * requires with the user's {@code --config} file, which is either a full .config or a fragment with a few options.
+ *
+ * <p>Kconfig silently drops an option whose dependencies are not met, so this class compares the result with the
+ * request. It is an error if a required option, or an option in the user's fragment, did not take effect. Other
+ * differences are only reported to the user as notes.
  */
 record Configurator(Make make, ConfigRequest request) {
     /**
-     * Writes .config with the {@code added} options on if possible, and returns notes for the summary.
+     * Writes .config, and returns the notes for the user.
      *
-     * @param files the digest of each source file
+     * @param files the digest of each source file, by path
+     * @param added the options that the patch series adds to Kconfig. They are switched on if possible, unless the
+     *     user's fragment sets them
      * @throws BadInput if a required option, or an option in the user's fragment, did not take effect
      */
     List<String> configure(Map<String, String> files, List<String> added) throws IOException {
@@ -35,7 +40,9 @@ record Configurator(Make make, ConfigRequest request) {
         return notes(result, added);
     }
 
-    /** Joins the digests of the files on which Kconfig's answers depend. */
+    /**
+     * Joins the digests of the files that hold Kconfig's rules: the Kconfig files, the scripts and the top Makefile.
+     */
     private static String digestsOfRules(Map<String, String> files) {
         StringBuilder inputs = new StringBuilder();
         files.forEach((path, digest) -> {
@@ -55,10 +62,10 @@ record Configurator(Make make, ConfigRequest request) {
     }
 
     /**
-     * Runs Kconfig, and returns the value of each option in .config. The run is skipped if a stamp file shows that
-     * .config already is the result for these rules and this request.
+     * Runs Kconfig, and returns the value of each option in .config. A stamp file keeps a digest of the last run. If
+     * the rules, the request and .config are still the same, the run is skipped.
      *
-     * @param rules the digests of the Kconfig files and scripts
+     * @param rules the result of {@link #digestsOfRules}
      * @param extra options to switch on besides those of the request
      */
     private Map<String, String> runKconfig(String rules, Collection<String> extra) throws IOException {
@@ -79,7 +86,9 @@ record Configurator(Make make, ConfigRequest request) {
         return Digest.of(make.tools().prefix() + rules, requestText, StateFiles.read(configFile()));
     }
 
-    /** Returns the user's options that have another value in the resulting config. */
+    /**
+     * Returns the options of the user's file whose value in {@code result} is not the value that the user asked for.
+     */
     private List<String> overriddenUserOptions(Map<String, String> result) {
         List<String> options = new ArrayList<>(request.user().keySet());
         options.removeIf(
@@ -95,7 +104,6 @@ record Configurator(Make make, ConfigRequest request) {
         List<String> required = request.required();
         for (String option : overriddenUserOptions(result)) {
             if (request.isSetByFragment(option)) {
-
                 errors.add(request.origin() + ": found " + option + "=" + result.getOrDefault(option, "n")
                         + " after configuring, expected " + request.user().get(option) + "; "
                         + whyOverridden(option, result));
@@ -132,10 +140,11 @@ record Configurator(Make make, ConfigRequest request) {
         return notes;
     }
 
-    private static void addIfAny(List<String> notes, String heading, Stream<String> options) {
+    /** Adds the line {@code HEADING: A, B, C} to {@code lines}, unless there are no options. */
+    private static void addIfAny(List<String> lines, String heading, Stream<String> options) {
         List<String> names = options.toList();
         if (!names.isEmpty()) {
-            notes.add(heading + ": " + String.join(", ", names));
+            lines.add(heading + ": " + String.join(", ", names));
         }
     }
 }

@@ -10,17 +10,24 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A kernel's vmlinux with types and variables for some files, and the sources that it was built from. Ordinary builds
- * have only line tables, which makes them faster.
+ * What gdb needs to debug a kernel: a vmlinux with full debug information, and a copy of the sources.
+ *
+ * <p>For speed, an ordinary build has only line tables. For gdb, pagetwin compiles some files again with information
+ * on types and variables, and links a second vmlinux. Its code must be the same as in the ordinary build.
+ *
+ * @param kernel the ordinary build
+ * @param directory holds the second vmlinux, and the sources in {@code source}
  */
 public record DebugInfo(Build kernel, Path directory) {
-    /** A SHA-1 of vmlinux, debug information included. */
+    /** The size of the build ID. The ID is a SHA-1 of all of vmlinux, so it changes with the debug information. */
     private static final int BUILD_ID_BYTES = 20;
 
     /** The name of the ELF note, which directly precedes the build ID. */
     private static final String BUILD_ID_NOTE = "GNU\0";
 
-    /** The commands that load vmlinux into gdb. A series is untrusted, so no script in its vmlinux may run. */
+    /**
+     * The commands that load vmlinux into gdb. The patches under test are untrusted, so gdb may run no embedded script.
+     */
     public List<String> gdbCommands() {
         return List.of(
                 "set auto-load no",
@@ -29,9 +36,10 @@ public record DebugInfo(Build kernel, Path directory) {
     }
 
     /**
-     * Fills the directory with the relinked vmlinux from {@code objects}, and with the kernel's sources.
+     * Fills {@link #directory} with the second vmlinux, and with the kernel's sources.
      *
-     * @throws Unsupported if the relinked kernel's code differs from that of {@link #kernel}
+     * @param objects make's output directory, in which the second vmlinux was linked
+     * @throws Unsupported if its code differs from that of {@link #kernel}
      */
     void store(Path objects, Snapshot sources) throws IOException {
         if (!sameCode(kernel.imageBytes(), Files.readAllBytes(objects.resolve(Make.IMAGE)))) {
@@ -57,7 +65,8 @@ public record DebugInfo(Build kernel, Path directory) {
         if (firstDifference < 0) {
             return true;
         }
-        // The first difference must be in a build ID, and all that follows the ID must be equal.
+        // The first difference should be in the build ID, so search backwards from there for the ID's note. The images
+        // have the same code if all bytes after the ID are equal.
         int note = new String(original, StandardCharsets.ISO_8859_1).lastIndexOf(BUILD_ID_NOTE, firstDifference);
         int endOfId = note + BUILD_ID_NOTE.length() + BUILD_ID_BYTES;
         if (note < 0 || endOfId > Math.min(original.length, rebuilt.length)) {

@@ -9,15 +9,16 @@ import java.nio.file.Path;
 import java.util.Set;
 
 /**
- * Compiles the files that a series changes before the long build of the base (the tree without the series), so that the
- * user sees an error in them within seconds. {@link KernelBuilder#compileChanged} is the caller.
+ * Shows the user a compile error in a patch series within seconds. Normally pagetwin first builds the <em>base</em>,
+ * the tree without the series, and that takes long. So this class compiles just the files that the series changes,
+ * before the base is built. {@link KernelBuilder#compileChanged} is the caller.
  */
 record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
     /**
-     * Compiles the changed files. If the base is already built this does nothing, since the build of a series begins
-     * with those files anyway.
+     * Compiles the changed files. Does nothing if the base is already built: the build of the patched kernel then comes
+     * next, and begins with those files anyway.
      *
-     * @throws BadInput if the files compile only without the series
+     * @throws BadInput if the files fail to compile with the series, but compile without it
      */
     void compileChanged() throws IOException {
         Set<String> sources = seriesWorkspace.jobs().changedFiles(series.patched());
@@ -25,11 +26,11 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
         if (series.patched().equals(series.base()) || seriesWorkspace.hasBaseObjects()) {
             return;
         }
-        Path kernel = seriesWorkspace.kernelDirectory(seriesWorkspace.jobFor(series.patched()));
-        seriesWorkspace.runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), lockedDirectory -> {
-            // The early pass is not worth its time if the base will build quickly. The pass is impossible if the base
-            // cannot even generate its headers, and the real build of the base will report that error.
-            if (isSmallRebase() || !canGenerateBaseHeaders()) {
+        Path patchedKernel = seriesWorkspace.kernelDirectory(seriesWorkspace.jobFor(series.patched()));
+        seriesWorkspace.runLockedUnlessCached(() -> CachedKernel.isIntact(patchedKernel), lockedDirectory -> {
+            // Compiling early gains nothing if the base will build quickly. And it is impossible if the base cannot
+            // even generate its headers. The real build of the base will report that error.
+            if (baseWillBuildQuickly() || !canGenerateBaseHeaders()) {
                 return;
             }
             try {
@@ -43,8 +44,8 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
         });
     }
 
-    /** Whether this base differs in only a few C or assembly files from the base that the workspace has built last. */
-    private boolean isSmallRebase() throws IOException {
+    /** Whether an earlier run has built a tree that differs from the base in only a few C or assembly files. */
+    private boolean baseWillBuildQuickly() throws IOException {
         if (!seriesWorkspace.baseObjects().hasCompleteBuild()) {
             return false;
         }
@@ -69,7 +70,11 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
         }
     }
 
-    /** Compiles some files of a version. With no files, only builds the host tools and generated headers. */
+    /**
+     * Compiles some source files. With no files, only builds kbuild's own tools and the generated headers.
+     *
+     * @param version the tree to compile them in: the base, or the patched tree
+     */
     private void compileOnly(Overlay version, Set<String> sources) throws IOException {
         seriesWorkspace.activateObjectsFor(version);
         KernelJob job = seriesWorkspace.jobFor(version);

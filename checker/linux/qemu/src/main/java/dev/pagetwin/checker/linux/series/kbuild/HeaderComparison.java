@@ -21,19 +21,22 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the object files that a change to headers does not affect, so that {@link HeaderObjects} can reuse them. It
- * compares the preprocessed source of each C file before and after the change:
+ * Finds the object files that a change to headers does not affect, so that {@link HeaderObjects} can reuse them without
+ * compiling. It compares the preprocessed source of each C file before and after the change:
  *
  * <ol>
- *   <li>Most files start with the same precompiled {@link CommonHeaders}, of which there are a few variants. Each
- *       variant is compared only once.
- *   <li>The rest of a file is preprocessed again only if the change may alter it.
+ *   <li>Most C files start with the same precompiled {@link CommonHeaders}. These exist in a few <em>variants</em>, one
+ *       for each set of compiler flags. Each variant is compared only once.
+ *   <li>The rest of a C file, its <em>own code</em>, is preprocessed again only if the change may alter it.
  *   <li>The file's object is reusable if the declarations that it really uses are the same. Otherwise {@link
  *       TranslationUnit} throws {@link MustCompile}, with the reason.
- *   <li>Even unused code can give a new error or warning, so a few sample files are still compiled. Each declaration
- *       has a fingerprint, a hash of the declaration and of what it depends on. For each new fingerprint, one file that
- *       has it becomes a sample. If a sample fails, no object is reused.
  * </ol>
+ *
+ * <p>A changed declaration can give a new error or warning even if no object uses it. To notice that, a few
+ * <em>sample</em> files are still compiled. If a sample gives an error or a warning, no object is reused.
+ *
+ * <p>The samples are chosen by <em>fingerprints</em>. A declaration's fingerprint is a hash of its text and of the
+ * declarations that it depends on. Each fingerprint that exists only after the change must occur in some sample.
  */
 final class HeaderComparison {
     /** The common headers, parsed, either before or after the change. */
@@ -45,8 +48,8 @@ final class HeaderComparison {
     }
 
     /**
-     * One variant of the common headers, before and after the change. It is created only if the change
-     * leaves alone the declarations that every file uses.
+     * One variant of the common headers, before and after the change. If the change affects every file that uses the
+     * variant, {@link #compareCommonHeaders} throws instead of creating this record.
      *
      * @param macros the macros that differ before and after the change
      * @param newFingerprints the fingerprints that the headers have only after the change
@@ -60,8 +63,8 @@ final class HeaderComparison {
             boolean declaresSameNames) {}
 
     /**
-     * A warning of the compiler, except that a macro is redefined. A redefinition is harmless here: it arises because a
-     * file's own {@code pr_fmt} is defined after the common headers.
+     * Matches a compiler warning, unless it is about a redefined macro. Those warnings are our own doing: a C file
+     * normally defines {@code pr_fmt} before its includes, but we put the common headers first, and they define it too.
      */
     private static final Pattern WARNING = Pattern.compile("(?m)warning: (?!.* redefined$)");
 
@@ -73,7 +76,7 @@ final class HeaderComparison {
     private final ChangedHeaders headers;
     private final Preprocessed.Parser parser;
 
-    /** The contents of each reusable object, by its path. */
+    /** The contents of each reusable object file, by its path. */
     private final Map<String, byte[]> reusableObjects = new TreeMap<>();
     /** Why each object that is not reusable must be compiled, by its path. */
     private final Map<String, String> reasons = new TreeMap<>();
@@ -85,7 +88,8 @@ final class HeaderComparison {
     private final List<String> sampleCommands = new ArrayList<>();
 
     /**
-     * Prepares the comparison. {@code base} must already have run, and the changed headers must be in the workspace.
+     * Prepares the comparison. {@code base} must already have preprocessed the old sources. The changed headers must
+     * have been copied into the source tree that {@code patched} reads.
      */
     HeaderComparison(Preprocessor base, Preprocessor patched, ChangedHeaders headers) {
         this.base = base;
@@ -94,7 +98,10 @@ final class HeaderComparison {
         parser = new Preprocessed.Parser(headers::treePath);
     }
 
-    /** Returns the contents of the objects that need no compiling, with their new line numbers. */
+    /**
+     * Returns the contents of each object file that needs no compiling, by its path. If the change has moved lines of a
+     * header, the line numbers in these contents are already corrected.
+     */
     Map<String, byte[]> findReusable(List<CompileCommand> commands) throws IOException {
         patched.runOnCommonHeaders(commands);
         for (CommonHeaders common : Preprocessor.variants(commands)) {
@@ -140,8 +147,8 @@ final class HeaderComparison {
         PreprocessorOutput old = base.read(common);
         ParsedHeaders before = ParsedHeaders.of(parse(old));
         ParsedHeaders after = ParsedHeaders.of(parseChanged(old, patched.read(common)));
-        // This call throws MustCompile if a declaration that every user needs has changed. Its result, the moved lines,
-        // is computed for each object later.
+        // We call movedSince() only as a check, and ignore its result. It throws MustCompile if the change alters a
+        // declaration that affects every file with these headers.
         after.unit.movedSince(before.unit, headers);
         ChangedMacros macros = new ChangedMacros(base.macros(common), patched.macros(common));
         return new CommonHeadersChange(
@@ -169,15 +176,16 @@ final class HeaderComparison {
         }
     }
 
-    /** Whether a file's own part of the preprocessor's output may have changed. */
+    /** Whether a file's own code, the part after the common headers, may now give another preprocessor output. */
     private boolean mayOwnCodeDiffer(CompileCommand command, @Nullable CommonHeadersChange commonChange) {
         try {
-            // A file that uses no common headers is always preprocessed again. Any other file is, if the changed macros
-            // or headers may affect its old output.
+            // A file without common headers must always be preprocessed again. For other files, we check whether the
+            // changed macros or headers may affect the old output.
             return commonChange == null
                     || commonChange.macros.mayAffect(base.read(command).code(), headers);
         } catch (MustCompile e) {
-            // recordIfReusable() reads the same output again, and records the reason.
+            // The old output is unusable. recordIfReusable() will get the same exception, and its reason is recorded
+            // then.
             return true;
         }
     }
@@ -186,7 +194,7 @@ final class HeaderComparison {
      * Records a file's object as reusable, or throws if it is not. Also makes the file a sample if it has a new
      * fingerprint or a changed header that no earlier sample covers.
      *
-     * @param wasPreprocessedAgain false if its old output still holds
+     * @param wasPreprocessedAgain false if the change cannot alter the file's own code, so that the old output is used
      * @throws MustCompile if the change affects the object
      */
     private void recordIfReusable(
@@ -205,8 +213,8 @@ final class HeaderComparison {
         reusableObjects.put(command.object(), withNewLineNumbers);
 
         Set<Long> fingerprints = newFingerprints(commonChange, oldCode, newCode);
-        // Each changed header is checked at least once. Even the same tokens can give a new warning, for example about
-        // their indentation.
+        // Each changed header must be read by some sample, even if it has no new fingerprint: a change of indentation
+        // alone can give a warning. Below, addAll() returns true if this file has something that no sample has yet.
         boolean readsUncheckedHeader = checkedHeaders.addAll(after.filesAmong(headers));
         boolean hasUncheckedDeclaration = checkedFingerprints.addAll(fingerprints);
         if (hasUncheckedDeclaration || readsUncheckedHeader) {
@@ -220,9 +228,10 @@ final class HeaderComparison {
         if (commonChange == null) {
             return Fingerprints.of(/* prefix= */ null, newCode).newSince(Fingerprints.of(/* prefix= */ null, oldCode));
         }
-        // newCode is the same object as oldCode if the file was not preprocessed again. If the common headers also
-        // declare the same names, the file's own fingerprints are unchanged, and only the headers can have new ones.
-        if (commonChange.declaresSameNames && newCode == oldCode) {
+        // If the file's own code is unchanged, and the common headers still declare the same names, then the file's own
+        // fingerprints are unchanged too. Only the common headers can have new ones.
+        boolean keptOldOutput = newCode == oldCode;
+        if (commonChange.declaresSameNames && keptOldOutput) {
             return commonChange.newFingerprints;
         }
         Set<Long> added = Fingerprints.of(commonChange.after.fingerprints, newCode)
@@ -231,7 +240,7 @@ final class HeaderComparison {
         return added;
     }
 
-    /** Parses the output after the change, and refuses it if the preprocessor's warnings have changed. */
+    /** Parses the output after the change. Throws {@link MustCompile} if the preprocessor's warnings have changed. */
     private Preprocessed parseChanged(PreprocessorOutput old, PreprocessorOutput changed) throws MustCompile {
         if (!changed.warnings().equals(old.warnings())) {
             throw new MustCompile("the preprocessor warns");

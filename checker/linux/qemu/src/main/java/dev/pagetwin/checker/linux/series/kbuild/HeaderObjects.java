@@ -23,39 +23,45 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Speeds up the build of a series that changes headers. kbuild would recompile every file that includes such a header,
- * although most of them do not use the changed part. This class prepares an {@link ObjectSet}, a directory of object
- * files, for the build to start from. The <em>base</em> is the tree without the series.
+ * Speeds up the kernel build for a patch series that changes headers. kbuild would recompile every file that includes
+ * such a header, although most of them do not use the changed part. This class prepares an {@link ObjectSet}, a
+ * directory of object files, in which the unaffected objects look up to date. The build then starts from that set.
  *
  * <ol>
- *   <li>It copies the base's objects.
+ *   <li>It copies the objects of the <em>base</em>, the tree without the series.
  *   <li>It preprocesses the files that read a changed header, with the old headers and with the new ones.
  *   <li>{@link HeaderComparison} compares the two, and returns the objects whose code and data stay the same.
- *   <li>Those objects are written back with their new line numbers. They are then newer than the headers, so kbuild
- *       leaves them alone. kbuild still compiles everything else that is out of date.
+ *   <li>Those objects are written back, with their line numbers corrected for the new headers. They are then newer than
+ *       the headers, so kbuild leaves them alone. kbuild still compiles everything else that is out of date.
  * </ol>
  *
- * <p>The set depends only on the base and the headers. It is marked as valid only at the very end, so a killed run
- * leaves nothing to repair.
+ * <p>The set is kept for later runs with the same base and the same headers. It is marked as valid only at the very
+ * end, so a killed run leaves nothing to repair.
  */
 record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace workspace) {
     /**
-     * Matches the files whose changes cannot alter the config. Objects are reused only if all changed files match. The
-     * reason is that a reused object's .cmd file does not list the config options that the new headers test, so make
-     * would not notice a change of these options.
+     * Matches the files that cannot alter the config: C, header and assembly files outside {@code scripts/}, the
+     * Makefiles of ordinary subdirectories, and MAINTAINERS.
+     *
+     * <p>Objects are reused only if all changed files match. kbuild lists the config options that an object depends on
+     * in its .cmd file. A reused object keeps its old list, which lacks any option that only the new headers test. So
+     * if such an option changed, make would fail to recompile the object.
      */
     private static final Pattern CANNOT_ALTER_CONFIG =
             Pattern.compile("(?!scripts/).*\\.[chS]|(?!arch/|scripts/).+/Makefile|MAINTAINERS");
 
     /**
-     * The configs under which no object is reused. Only gcc's output is understood. With {@code KALLSYMS_ALL}, the
-     * names that macros make from {@code __COUNTER__} become data of the kernel.
+     * The config options that rule out reuse. The comparison does not understand clang's output. And {@code
+     * KALLSYMS_ALL} stores the names of all variables in the kernel, including names that macros make from {@code
+     * __COUNTER__}, which a changed header can renumber.
      */
     private static final Pattern UNSUPPORTED_CONFIG = Pattern.compile("CONFIG_(CC_IS_CLANG|KALLSYMS_ALL)=y");
 
     /**
-     * Returns the set from which to build a version, or empty if no object can be reused. The base's objects must be up
-     * to date.
+     * Returns the set from which to build a patched tree, or empty if no object can be reused.
+     *
+     * @param base the base's objects, which must be up to date
+     * @param version the tree after one of the patches
      */
     Optional<ObjectSet> prepare(ObjectSet base, Overlay version) throws IOException {
         Set<String> changed = jobs.changedFiles(version);
@@ -74,7 +80,7 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
         }
         ObjectSet set = workspace.headerSet();
         String key = Digest.of(base.lastBuiltKey(), headers.toString());
-        // The set records the base and the headers for which it was made. Make it again if they differ.
+        // State.HEADERS tells for which base and headers an earlier run made the set. If they differ now, make it anew.
         if (!set.get(State.HEADERS).equals(key)) {
             workspace.useCopy(base, set);
             if (!UNSUPPORTED_CONFIG.matcher(StateFiles.read(workspace.config())).find()) {
@@ -94,8 +100,14 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
         return VersionFiles.read(jobs.tree(), jobs.series().base(), path);
     }
 
-    /** Does steps 2 to 4 of the class comment on the active set, and records which objects were reused. */
+    /**
+     * Does steps 2 to 4 of the class comment, and records which objects were reused. The copy from step 1 must be the
+     * workspace's active set, the one that is in make's output directory.
+     *
+     * @param headers the new contents of each changed header, by path
+     */
     private void reuseObjects(Map<String, Overlay.Entry> headers) throws IOException {
+        // Put the base's sources and config into the workspace, and preprocess with the old headers.
         KernelJobs.KernelJob baseJob = seriesWorkspace.baseJob();
         Make make = seriesWorkspace
                 .configure(baseJob, /* filesWithoutPch= */ Set.of())
@@ -103,7 +115,7 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
         Preprocessor basePreprocessor = new Preprocessor(make, workspace.preprocessed(), baseJob.key());
         List<CompileCommand> readers = preprocessReaders(basePreprocessor, headers.keySet());
 
-        // Put the base's sources into the workspace, with only the changed headers on top.
+        // Now replace the changed headers. All other sources stay as they are in the base.
         Overlay withHeaders = new Overlay(new TreeMap<>(jobs.series().base().files()));
         withHeaders.files().putAll(headers);
         new SourceCopy(workspace, make.progress())
@@ -116,6 +128,7 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
                     header.getValue().text());
         }
 
+        // Preprocess with the new headers, compare, and write back the objects that can be reused.
         ObjectSet set = workspace.activeSet();
         Preprocessor patchedPreprocessor =
                 new Preprocessor(make, set.directory().resolve("preprocessed"), /* versionKey= */ "");
@@ -131,11 +144,11 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
     }
 
     /**
-     * Preprocesses the base's files that may read one of these headers, and returns their compile commands. A file may
-     * read a header if its .cmd file lists a dependency with the same base name.
+     * Preprocesses the base's C files that may read one of these headers, and returns their compile commands. We take a
+     * file for a reader if its .cmd file mentions the header's file name, such as {@code /mm.h}, in any directory.
      */
     private List<CompileCommand> preprocessReaders(Preprocessor base, Set<String> headers) throws IOException {
-        List<String> baseNames = headers.stream()
+        List<String> fileNames = headers.stream()
                 .map(path -> "/" + Directories.name(Path.of(path)))
                 .toList();
         List<CompileCommand> allCommands = new ArrayList<>();
@@ -146,20 +159,25 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
                     StateFiles.read(new KbuildTarget(workspace.objects().resolve(object)).commandFile());
             Optional<CompileCommand> command = CompileCommand.of(workspace, object, commandFileText);
             command.ifPresent(allCommands::add);
-            if (baseNames.stream().anyMatch(commandFileText::contains)) {
+            if (fileNames.stream().anyMatch(commandFileText::contains)) {
                 command.ifPresent(readers::add);
             }
         }
+        // The preprocessor caches its outputs. Delete the outputs of commands that the build no longer has.
         base.keepOnly(allCommands);
         base.runOnCommonHeaders(readers);
         base.runOnSources(readers);
         return readers;
     }
 
-    /** Converts a file name from a line marker, the debug information or {@code __FILE__} to a path in the tree. */
+    /**
+     * Converts a file name to a path relative to the source tree. The name may come from the preprocessor's output,
+     * from the debug information or from {@code __FILE__}.
+     */
     private String treePath(String name) {
         try {
             Path file = Path.of(name);
+            // In the debug information, DEBUG_PREFIX stands for the workspace's directory.
             if (file.startsWith(Make.DEBUG_PREFIX.resolve("source"))) {
                 file = workspace.directory().resolve(Make.DEBUG_PREFIX.relativize(file));
             }

@@ -28,9 +28,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the package. {@link SeriesBuilds} does the work, and this class turns its failures into errors for the user.
  *
  * <p>The <em>base</em> is the tree without the series. Kernels are cached by the content of their sources, the config
- * and the compiler. All trees of one release share a {@link Workspace}, so a build compiles only the files that are
- * affected by what has changed since the previous build. No kernel is evicted from the cache until its builder is
- * closed.
+ * and the compiler. All trees of one Linux release are built in the same directory, the {@link Workspace}. So a build
+ * compiles only the files that are affected by the changes since the previous build. No kernel is evicted from the
+ * cache until its builder is closed.
  */
 public final class KernelBuilder implements AutoCloseable {
     private final Path tree;
@@ -39,13 +39,14 @@ public final class KernelBuilder implements AutoCloseable {
     private final Toolchain tools;
     private final BuildProgress progress;
     private final long cacheLimit = BuildCache.parseLimit(Subprocess.getenv(BuildCache.LIMIT_VARIABLE));
-    /** The builds of the series that was last asked for. */
+    /** The cached result of {@link #builds}, for the series of the last call; null before the first call. */
     private @Nullable SeriesBuilds lastSeriesBuilds;
 
     /**
      * Prepares to build kernels from a tree.
      *
-     * @param config a fragment on top of the default config, or a full config
+     * @param config a file with a full config, or with a fragment that goes on top of the default config; null for the
+     *     default config
      * @throws BadInput if the config or the cache's limit is malformed
      */
     public KernelBuilder(
@@ -63,7 +64,7 @@ public final class KernelBuilder implements AutoCloseable {
         this.progress = new BuildProgress(progress, stop);
     }
 
-    /** Whether a path of a tree is a source, and not made by a build, an editor or a check. */
+    /** Whether a file in a tree is a source file, as opposed to a file that a build, an editor or pagetwin has left. */
     public static boolean isSource(Path tree, String path) {
         return !SourceFilter.isGenerated(path, other -> Files.exists(tree.resolve(other)));
     }
@@ -71,7 +72,7 @@ public final class KernelBuilder implements AutoCloseable {
     /**
      * Compiles the files that a series changes before all other files, so that an error in them shows within seconds.
      *
-     * @throws BadInput if they compile only without the series
+     * @throws BadInput if these files fail to compile with the series, but compile without it
      * @throws Unsupported if the build fails because the host is short of resources
      */
     public void compileChanged(Series series) {
@@ -85,8 +86,8 @@ public final class KernelBuilder implements AutoCloseable {
     /**
      * Builds {@code version}, which is the series' base or the kernel after one of its patches.
      *
-     * @throws CompileError if the sources give no kernel
-     * @throws BadInput if the tree, the config or the host's tools give no kernel
+     * @throws CompileError if the build fails because of an error in the sources
+     * @throws BadInput if the build fails because the tree, the config or an installed tool is unusable
      * @throws Unsupported if the build was stopped, or failed for a reason that is not in the sources
      */
     public Build build(Series series, Overlay version) {
@@ -128,7 +129,9 @@ public final class KernelBuilder implements AutoCloseable {
         });
     }
 
-    /** Returns the builds of a series. The tree is read once for each series. */
+    /**
+     * Returns the object that builds a series' kernels. Creating it reads the whole tree, so the last one is reused.
+     */
     private SeriesBuilds builds(Series series) throws IOException {
         SeriesBuilds builds = lastSeriesBuilds;
         if (builds == null || !builds.series().equals(series)) {
@@ -163,7 +166,10 @@ public final class KernelBuilder implements AutoCloseable {
         }
     }
 
-    /** Throws {@link Unsupported} after Ctrl-C or on a full disk. Both make any program fail, whatever the input. */
+    /**
+     * Throws {@link Unsupported} after Ctrl-C or on a full disk. Either can make any step of a build fail, so we rule
+     * them out before we blame the user's input.
+     */
     private void requireWorkingHost() {
         progress.checkStop();
         Optional<String> shortage = DiskSpace.shortage(cache.root());
@@ -178,7 +184,7 @@ public final class KernelBuilder implements AutoCloseable {
         try (cache) {
             cache.trim(cacheLimit);
         } catch (IOException | UncheckedIOException e) {
-            // This error must not cost the user a verdict. The next run tries again.
+            // Failing to trim the cache must not hide the result of the user's test. The next run trims it again.
         }
     }
 }

@@ -13,19 +13,25 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds a kernel from the workspace's active objects in the quickest way that is safe, and stores it in the cache.
- * {@link SeriesBuilds} calls it with the workspace locked. The ways are:
+ * Builds a kernel in the quickest way that is safe, and stores it in the cache. The ways are:
  *
  * <ul>
- *   <li>a relink, if only a few ordinary C files have changed since the last kernel;
- *   <li>a whole make otherwise, which first compiles the files that are likely to have an error.
+ *   <li>a <em>relink</em>, which only compiles the edited files and links. It is used if just a few ordinary C files
+ *       have changed since the last kernel;
+ *   <li>otherwise a <em>whole make</em>, which walks all Makefiles. It starts with the files that are likely to have an
+ *       error.
  * </ul>
+ *
+ * <p>The caller, {@link SeriesBuilds}, has locked the workspace (the build directory). It has also chosen the
+ * workspace's <em>active set</em>: the object files of an earlier build, from which make starts. A {@link KernelJob}
+ * describes the kernel to build. That is either the <em>base</em>, the tree without the patch series, or the tree after
+ * a patch.
  */
 final class KernelCompiler {
-    /** A change of at most this many files is small. The build then skips passes that pay off only for a large one. */
+    /** A change of at most this many files counts as small, and is built with shortcuts such as a relink. */
     static final int FEW_FILES = 30;
 
-    /** A C file outside the directories of host programs. */
+    /** A C file outside {@code scripts/} and {@code tools/}, which hold programs that run on the build machine. */
     private static final Pattern KERNEL_C_FILE = Pattern.compile("(?!scripts/|tools/).*\\.c");
 
     private final SeriesWorkspace seriesWorkspace;
@@ -48,7 +54,7 @@ final class KernelCompiler {
         return errorInBase != null;
     }
 
-    /** Builds a kernel from the active objects and caches it. Returns the number of files compiled. */
+    /** Builds a job's kernel and caches it. Returns the number of files compiled. */
     int compile(KernelJob job) throws IOException {
         try {
             boolean lastBuildCompleted = workspace.activeSet().hasCompleteBuild();
@@ -77,39 +83,41 @@ final class KernelCompiler {
     }
 
     /**
-     * Whether the quick {@link Make#relink}, which compiles the edited files and links, can replace a whole make. Each
-     * edited file must be a C file of one of two kinds:
+     * Whether a relink can replace a whole make. Each edited file must be a C file of one of two kinds:
      *
      * <ul>
-     *   <li>it is compiled into the kernel, and is no part of a program that the build runs on the host; or
-     *   <li>the config leaves it out, and no other file includes it.
+     *   <li>It is compiled into the kernel, and is not part of any program that the build itself runs.
+     *   <li>It is unused: the config leaves it out, and no other file includes it.
      * </ul>
-     *
-     * <p>{@link Make#relink} itself notices if a host program reads an edited file.
      */
     private boolean canRelink(Set<String> edited) throws IOException {
         if (edited.size() > FEW_FILES) {
             return false;
         }
-        Set<String> mustBeLeftOut = new TreeSet<>(edited);
-        // An edited file that is not compiled into the kernel is harmless only if the config leaves it out.
-        mustBeLeftOut.removeIf(path -> KernelJobs.isNeverRunOnHost(path) && hasObject(path));
-        if (mustBeLeftOut.isEmpty()) {
+        // Remove the files of the first kind. The rest must be of the second kind.
+        Set<String> mustBeUnused = new TreeSet<>(edited);
+        mustBeUnused.removeIf(path -> KernelJobs.isNeverRunOnHost(path) && hasObject(path));
+        if (mustBeUnused.isEmpty()) {
             return true;
         }
-        BuildRecords records = new BuildRecords(workspace);
-        if (!mustBeLeftOut.stream().allMatch(path -> KERNEL_C_FILE.matcher(path).matches() && !hasObject(path))) {
+        if (!mustBeUnused.stream().allMatch(this::isLeftOutByConfig)) {
             return false;
         }
         // A C file without an object of its own may still be included by another file. So look for it among the files
         // that the compiler has read for the last kernel.
-        return Collections.disjoint(mustBeLeftOut, records.inputs(records.targets(tools)));
+        BuildRecords records = new BuildRecords(workspace);
+        return Collections.disjoint(mustBeUnused, records.inputs(records.targets(tools)));
+    }
+
+    /** Whether a path is a C file of the kernel from which no object was compiled. */
+    private boolean isLeftOutByConfig(String path) {
+        return KERNEL_C_FILE.matcher(path).matches() && !hasObject(path);
     }
 
     /**
      * Builds the Image with a whole make, and returns the number of files compiled. Normally a first pass compiles the
-     * {@link #likelyBrokenFiles}, so that an error shows early. That pass is skipped if {@link HeaderObjects} has found
-     * that only a few objects need compiling.
+     * {@link #likelyBrokenFiles}, so that an error shows early. That pass is skipped if we know that the changed
+     * headers affect only a few objects.
      */
     private int buildImage(KernelJob job, Make make) throws IOException {
         List<String> objectsToCompile = objectsAffectedByHeaders();
@@ -120,8 +128,8 @@ final class KernelCompiler {
     }
 
     /**
-     * Returns the objects that must be compiled because of a changed header, as paths without {@code .o}. The list is
-     * empty if {@link HeaderObjects} did not prepare the active set.
+     * Returns the objects that must be compiled because of a changed header, as paths without {@code .o}. {@link
+     * HeaderObjects} has listed them in the active set. The result is empty if that analysis was not made.
      */
     private List<String> objectsAffectedByHeaders() throws IOException {
         // A line is like "mm/rmap.o: the preprocessor warns".
@@ -130,12 +138,17 @@ final class KernelCompiler {
     }
 
     /**
-     * Returns the files that are most likely to have an error: the C files that the version changes, and the files in
-     * which the base has failed to compile. For the base itself, these are some of the files that differ from the
-     * workspace's previous tree.
+     * Returns the files that are most likely to have an error:
+     *
+     * <ul>
+     *   <li>the C files that the job's patches change;
+     *   <li>if the base has failed to compile, the files in which it failed;
+     *   <li>otherwise, if the job is the base, some of the files that were edited since the base was last built.
+     * </ul>
      */
     private Set<String> likelyBrokenFiles(KernelJob job) {
-        Set<String> suspects = new TreeSet<>(job.filesWithoutPch());
+        Set<String> changedCFiles = job.filesWithoutPch();
+        Set<String> suspects = new TreeSet<>(changedCFiles);
         CompileError broken = errorInBase;
         if (broken != null) {
             suspects.addAll(broken.sources());

@@ -17,18 +17,24 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Turns the versions of a series into build jobs, and computes their cache keys. A <em>version</em> is the base (the
- * tree without the series) or the tree after one of the patches, given as an {@link Overlay}.
+ * Works out what must be built for each version of a patch series, and under which key the kernel is cached. A
+ * <em>version</em> is the <em>base</em> (the tree without the series) or the tree after one of the patches. It is given
+ * as an {@link Overlay}: the files in which it differs from the user's tree on disk.
  *
+ * <p><em>Host code</em> is code that runs on the build machine during a build, such as Makefiles, scripts and helper
+ * programs. A series is untrusted, and by changing host code it can tamper with any object file. So the host code is
+ * part of the cache key.
+ *
+ * @param tree the directory of the user's tree
  * @param release the release of Linux, such as {@code 6.12}
- * @param disk the user's tree as it is
- * @param otherKeyInputs the other inputs of a build, such as the compiler
+ * @param disk the files of the user's tree, without any overlay
+ * @param otherKeyInputs whatever else affects the built kernel and so belongs in the cache key, such as the compiler
  */
 record KernelJobs(
         Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String otherKeyInputs) {
     /**
-     * The files that a build only compiles into the kernel, and never runs on the host. Any header, and a C file
-     * elsewhere, may be part of a host program.
+     * Matches the C files that are known not to be host code, such as those in {@code mm/}. All other files, including
+     * all headers, count as host code, since a helper program may use them.
      */
     private static final Pattern NEVER_RUN_ON_HOST =
             Pattern.compile("(mm|arch/arm64/mm|kernel|block|drivers/block|fs(?!/unicode))/.*\\.c"
@@ -38,12 +44,12 @@ record KernelJobs(
     static final String NO_SERIES_CODE = "";
 
     /**
-     * One version to build.
+     * The description of one version's build.
      *
      * @param sources its source files
      * @param config the options to request from Kconfig
-     * @param filesWithoutPch the C files that it changes, which are compiled exactly as kbuild asks, without the
-     *     precompiled header
+     * @param filesWithoutPch the C files in which it differs from the base. They are compiled exactly as kbuild asks,
+     *     while other files may get a precompiled header (PCH)
      * @param addedOptions the bool and tristate options that it adds to Kconfig, which are switched on if possible
      * @param name a description for the user
      * @param key the cache key, which is equal for versions that give the same kernel
@@ -56,7 +62,7 @@ record KernelJobs(
             String name,
             String key) {}
 
-    /** Returns the paths in which any version differs from the user's tree. */
+    /** Returns the paths in which any version differs from the user's tree, except for files that arm64 never uses. */
     private Set<String> pathsInOverlays() {
         Set<String> paths = new TreeSet<>(series.base().files().keySet());
         series.patches().forEach(patch -> paths.addAll(patch.after().files().keySet()));
@@ -64,7 +70,7 @@ record KernelJobs(
         return paths;
     }
 
-    /** Whether a file is only compiled into the kernel, and can be no part of a program that the build runs. */
+    /** Whether a file is known not to be host code: it is only compiled into the kernel. */
     static boolean isNeverRunOnHost(String path) {
         return NEVER_RUN_ON_HOST.matcher(path).matches();
     }
@@ -75,9 +81,8 @@ record KernelJobs(
     }
 
     /**
-     * Returns a digest of all code that the series' build may run on the host: the base, and each changed file that a
-     * host program may use. A build can tamper with any object, so two series may share objects only if they have the
-     * same digest.
+     * Returns a digest of all host code of the series: of the whole base, and of the host code that each patch changes.
+     * Two series may share object files only if this digest is the same.
      */
     String hostCodeDigest(KernelJob base) throws IOException {
         Set<String> parts = new TreeSet<>(Set.of(base.key()));
@@ -87,7 +92,7 @@ record KernelJobs(
         return Digest.of(parts.toString());
     }
 
-    /** Returns a digest of each file that a version changes, and that the build may run on the host. */
+    /** Returns a digest of each file of host code in which a version differs from the base. */
     List<String> digestsOfHostCode(Overlay version) throws IOException {
         List<String> digests = new ArrayList<>();
         for (String path : changedFiles(version)) {

@@ -14,9 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Extracts the {@link Layout} of the kernel that was just built, which tells the QEMU plugin how to read the kernel's
- * data structures. The resource {@code layout}, a script, does the work in a sandbox. {@link CachedKernel} stores the
- * result with the kernel.
+ * Extracts the {@link Layout} of the kernel that was just built: the addresses of variables and the offsets of fields,
+ * with which pagetwin's QEMU plugin reads the kernel's data. The shell script {@code layout}, a resource of this
+ * package, gets these values by compiling {@code layout.c} against the kernel's headers. The script runs in a sandbox.
  */
 record LayoutScript(Workspace workspace, Toolchain tools, Make make) {
     /** Returns the script and the C file that it compiles. They are part of a kernel's cache key. */
@@ -30,22 +30,26 @@ record LayoutScript(Workspace workspace, Toolchain tools, Make make) {
      * @throws Unsupported if the script was interrupted, since its output would lack values
      */
     String run() throws IOException {
-        // Note that a program is writing to the workspace, so that a later run can clean up if this one is killed.
+        // Leave a marker in the build directory while the script runs. If we are killed, the next run sees it and
+        // cleans up.
         BuildRecovery recovery = new BuildRecovery(workspace);
         recovery.beginWriting();
-        // The script caches its work at this path. The path is among the recorded sub-makes, so the next whole make
-        // deletes it too.
+        // The script caches its values in this file. They become stale when the kernel's headers or config change. So
+        // the file is put into a directory that is deleted before each make that walks all Makefiles.
         Path scriptCache =
                 Files.createDirectories(workspace.recordedSubMakes()).resolve("layout-" + Digest.of(sourceText()));
-        // The prefix makes the script hold the writer lock, so that a later build can wait for it if pagetwin is
-        // killed. After it comes "bash -c SCRIPT NAME ARGUMENTS".
+        // The prefix makes the script hold a file lock. If pagetwin is killed and the script lives on, the next build
+        // waits for that lock.
         List<String> command = new ArrayList<>(workspace.writerLock().commandPrefix());
+        String scriptText = Make.resource("layout");
+        String cSourceText = Make.resource("layout.c");
+        // The form is "bash -c SCRIPT NAME ARGUMENTS".
         command.addAll(List.of(
                 "bash",
                 "-c",
-                Make.resource("layout"),
+                scriptText,
                 "layout",
-                Make.resource("layout.c"),
+                cSourceText,
                 workspace.source().toString(),
                 scriptCache.toString()));
         Sandbox sandbox = tools.sandbox()
@@ -58,7 +62,7 @@ record LayoutScript(Workspace workspace, Toolchain tools, Make make) {
         Subprocess.Result result = new Subprocess(sandbox.wrap(command))
                 .inDirectory(workspace.objects())
                 .run(workspace.directory(), Duration.ofMinutes(10));
-        // Let the runner judge how the script has ended, and conclude the writing that beginWriting() has noted.
+        // finish() throws if the script was interrupted. Otherwise it releases the lock, and removes the marker.
         make.runner().finish(new MakeOutput(result.err(), result.code()), recovery);
         return result.out();
     }

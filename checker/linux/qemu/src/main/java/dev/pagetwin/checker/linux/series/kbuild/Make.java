@@ -12,31 +12,33 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Runs the tree's own kbuild in a sandbox, in which it can write only the workspace's objects. {@link KernelCompiler}
- * decides what to run.
+ * Runs the kernel's own Makefiles (kbuild) in the workspace, the directory in which pagetwin builds kernels. make runs
+ * in a sandbox, and can write only its output directory. {@link KernelCompiler} decides what to run, {@link
+ * MakeCommands} composes the command lines, and {@link BuildRunner} runs them.
  *
- * <p>Two scripts, which are resources of this package, make builds faster. Environment variables named
- * {@code PAGETWIN_*} control them, as their own comments describe.
+ * <p>Two wrapper scripts, which are resources of this package, make builds faster. Environment variables named
+ * {@code PAGETWIN_*} control them.
  *
  * <ul>
  *   <li>{@code cached-headers} wraps the compiler, and precompiles the common headers. It can also be told to skip a
  *       file, or only to parse it. It then writes no object, and exits with the status {@link MakeOutput#SKIPPED} or
  *       {@link MakeOutput#PARSED}. make treats these as failures, but this class does not count them as errors.
- *   <li>{@code sub-make} replaces make, and records the sub-make of each directory. While the Makefiles and the config
- *       stay the same, a few sub-makes can be replayed instead of a <em>whole make</em>, which reads all Makefiles.
+ *   <li>{@code sub-make} wraps make. kbuild starts a recursive make, a <em>sub-make</em>, for each directory, and the
+ *       script records these commands. While the Makefiles and the config stay the same, we can <em>replay</em> just
+ *       the sub-makes that matter. The alternative, which reads all Makefiles, is called a <em>whole make</em>.
  * </ul>
  *
- * <p>{@link MakeCommands} composes the command lines, and {@link BuildRunner} runs them. A {@code phase} is
- * the text that the progress report shows.
+ * <p>A parameter named {@code phase} is the text that the progress report shows while a command runs.
  *
- * @param filesWithoutPch the C files that are compiled exactly as kbuild asks, without the precompiled header
+ * @param filesWithoutPch the C files under test. They are compiled exactly as kbuild asks, without the precompiled
+ *     header (PCH)
  */
 record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, BuildProgress progress) {
     static final String IMAGE = "arch/arm64/boot/Image";
 
     /**
-     * In the debug information, this path replaces the path of the workspace. The Image contains a hash of that
-     * information, its build ID, and must not depend on where the cache is.
+     * In the debug information, this path replaces the path of the workspace. The Image's build ID is a hash that
+     * covers the debug information. So with the real path, the Image would depend on where the workspace is.
      */
     static final Path DEBUG_PREFIX = Path.of("/pagetwin");
 
@@ -48,7 +50,9 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     /** For a command that needs no further environment variables. */
     private static final List<String> NO_ENVIRONMENT = List.of();
 
-    /** The variables and scripts by which pagetwin affects the objects. They are part of the cache's keys. */
+    /**
+     * Returns the text of our make variables and scripts. They affect the built kernel, so its cache key includes them.
+     */
     static String variablesAndScripts() {
         return MakeCommands.VARIABLES + RESOURCES.stream().map(Make::resource).collect(Collectors.joining());
     }
@@ -65,7 +69,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
                         "configuring"));
     }
 
-    /** Builds the host's tools and the generated headers. */
+    /** Runs {@code make prepare}, which builds kbuild's own tools and the generated headers. */
     void prepare() throws IOException {
         requireNoError(runner().run(NO_ENVIRONMENT, commandLines().makeCommand("prepare"), "generating headers"));
     }
@@ -84,8 +88,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     }
 
     /**
-     * Runs make over all Makefiles, which records the sub-makes anew. The target is always the Image, because make
-     * would compile an object that is named as a target even if the config leaves it out.
+     * Runs a whole make, which records the sub-makes anew. The target is always the Image, even if we want only a few
+     * objects. If we named an object as the target, make would compile it even if the config leaves it out.
      */
     private MakeOutput wholeMake(List<String> environment, String phase) throws IOException {
         discardRecordedSubMakes();
@@ -99,8 +103,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     }
 
     /**
-     * Checks the syntax of the {@link #filesWithoutPch} files, as far as the config includes them. Returns how many
-     * were checked.
+     * Checks the syntax of those {@link #filesWithoutPch} that the config includes. Returns how many files were
+     * checked.
      *
      * @param hasSameBuildRules whether the Makefiles and the config are unchanged since the last make
      * @param phase the text for the progress report
@@ -111,16 +115,15 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
         MakeOutput replayed = hasSameBuildRules
                 ? runner().run(environment, commandLines().replayCommand("--visit", filesWithoutPch), phase)
                 : null;
-        // Replayed sub-makes generate no headers, which can cause a false error. So after an error, a whole make
-        // decides.
+        // A replay does not regenerate headers, so it may report a false error. In that case too, run a whole make.
         MakeOutput output = replayed == null || replayed.hasError() ? wholeMake(environment, phase) : replayed;
         Set<String> parsedFiles = Set.copyOf(output.objectsWithExitStatus(MakeOutput.PARSED));
         return parsedFiles.size();
     }
 
     /**
-     * Builds the Image from the recorded sub-makes, and returns the number of files compiled. Nothing but the text of
-     * the {@code edited} files may have changed since the last Image.
+     * Builds the Image by replaying sub-makes, and returns the number of files compiled. The caller must ensure that
+     * only the contents of the {@code edited} files have changed since the last Image was built.
      */
     int relink(Set<String> edited) throws IOException {
         MakeOutput output = runner().run(
@@ -134,10 +137,11 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     }
 
     /**
-     * Builds the Image, and returns the number of files compiled. A first pass compiles only {@code compiledFirst}, so
-     * that an error there shows within seconds. That pass also lists the outdated files for the time estimate.
+     * Builds the Image with a whole make, and returns the number of files compiled. A first pass compiles only the
+     * files {@code compiledFirst}, so that an error in them shows within seconds. It skips all other outdated files. A
+     * second pass compiles those, and uses their list to estimate the remaining time.
      *
-     * @throws CompileError if the sources give no kernel
+     * @throws CompileError if the build fails because of an error in the sources
      * @throws Unsupported if the build was interrupted, or failed because of the host
      */
     int buildImage(Set<String> compiledFirst) throws IOException {
@@ -145,8 +149,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
         List<String> skipped = output.objectsWithExitStatus(MakeOutput.SKIPPED);
         // make reports a skipped file as started too.
         int compiled = output.startedObjects().size() - skipped.size();
-        // Status 0 means that the first pass skipped nothing and has linked the kernel. Otherwise a second pass
-        // compiles the skipped files.
+        // Status 0 means that the first pass skipped nothing, and has already linked the kernel.
         if (output.status() != 0) {
             output = makeImage(skipped);
             compiled += output.startedObjects().size();

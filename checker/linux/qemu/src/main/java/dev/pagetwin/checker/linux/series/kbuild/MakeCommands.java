@@ -6,12 +6,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Composes the command lines with which {@link Make} runs kbuild in a workspace. */
+/**
+ * Composes the command lines with which {@link Make} runs kbuild in a workspace, the directory in which kernels are
+ * built. kbuild is told to call two scripts of ours: {@code cached-headers} in place of the compiler, and {@code
+ * sub-make} in place of make.
+ */
 record MakeCommands(Workspace workspace, Toolchain tools) {
     /** The fixed variables of make's command line. The constant time, user and host make builds reproducible. */
     static final List<String> VARIABLES = List.of(
             "ARCH=arm64",
-            // makeCommand() defines COMPILER_FLAGS and PREFIX_MAP. The -D option is a marker for cached-headers.
+            // makeCommand() defines COMPILER_FLAGS and PREFIX_MAP. The -D option tells cached-headers where the flags
+            // that all files share end.
             "KCFLAGS=$(COMPILER_FLAGS) $(PREFIX_MAP) -DPAGETWIN_FLAGS_END",
             "KAFLAGS=-g $(PREFIX_MAP)",
             "HOSTCFLAGS=-O1 -pipe",
@@ -27,6 +32,7 @@ record MakeCommands(Workspace workspace, Toolchain tools) {
         make.addAll(List.of("O=" + workspace.objects(), "MAKE=" + subMake()));
         make.addAll(tools.kbuildVariables());
         make.addAll(List.of("CC=" + compilerWrapper() + " " + tools.compiler(), "COMPILER_FLAGS=" + tools.flags()));
+        // Keep the workspace's path out of the debug information, so that the kernel is the same wherever it is built.
         make.add("PREFIX_MAP=-fdebug-prefix-map=" + workspace.directory() + "=" + Make.DEBUG_PREFIX);
         make.addAll(VARIABLES);
         make.addAll(List.of(arguments));
@@ -34,10 +40,11 @@ record MakeCommands(Workspace workspace, Toolchain tools) {
     }
 
     /**
-     * Returns the command that replays recorded sub-makes.
+     * Returns a command that rebuilds a few directories without walking all Makefiles. The script {@code sub-make} has
+     * recorded kbuild's recursive make for each directory, and runs some of these again.
      *
-     * @param mode {@code --visit} replays the sub-makes of the directories that hold the files. {@code --relink}
-     *     replays the sub-makes that read the files, and then links the Image.
+     * @param mode {@code --visit} rebuilds the directories that contain the files. {@code --relink} rebuilds the
+     *     directories whose objects depend on the files, and then links the Image.
      */
     List<String> replayCommand(String mode, Set<String> files) {
         List<String> command = inObjectDirectory();
@@ -46,12 +53,12 @@ record MakeCommands(Workspace workspace, Toolchain tools) {
         return command;
     }
 
-    /** Returns the start of a command line that runs in the object directory. The caller appends the program. */
+    /** Returns the start of a command line that runs in make's output directory. The caller appends the program. */
     List<String> inObjectDirectory() {
         return new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
     }
 
-    /** The script that kbuild runs in place of the compiler. */
+    /** The script that kbuild runs in place of the compiler. It speeds up the build with precompiled headers. */
     Path compilerWrapper() {
         return workspace.directory().resolve("cached-headers");
     }

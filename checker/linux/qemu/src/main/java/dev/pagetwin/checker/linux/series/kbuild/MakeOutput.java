@@ -13,11 +13,12 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * The output of one make, with paths relative to the tree, and its exit status. This class reads from it which files
- * were compiled, and whether a failure is due to the sources or to the host.
+ * The output and exit status of one run of make on a kernel. Paths in the text are relative to the source tree. This
+ * class tells which files were compiled. It also tells whether a failure is due to the sources or to the
+ * <em>host</em>, the machine that runs the build.
  *
- * <p>A failed make need not be an error. The script {@code cached-headers}, which stands in for the compiler, fails on
- * purpose for a file that it was told to skip or only to parse.
+ * <p>A failed make need not be an error. pagetwin can tell its compiler wrapper, the script {@code cached-headers}, to
+ * skip a file or only to parse it. The script then fails on purpose, with a special exit status.
  */
 record MakeOutput(String text, int status) {
     /** The exit status of the compiler after an error in the source. */
@@ -33,37 +34,46 @@ record MakeOutput(String text, int status) {
 
     /** kbuild's line for an object, such as {@code CC mm/rmap.o}. The group is the path without the suffix. */
     private static final Pattern STARTED = Pattern.compile("(?m)^  (?:CC|AS) +(\\S+/\\S+)\\.o$");
-    /** The lines that are not shown with an error: kbuild's progress, comments, blank lines and make's summaries. */
-    private static final Pattern CHATTER = Pattern.compile("  [A-Z][A-Z0-9_]+ +\\S+|#.*|"
-            + "|make.*(Error \\d+|Waiting for unfinished.*|not remade because of errors.)");
+    /** The lines that are left out when we show an error. */
+    private static final Pattern CHATTER = Pattern.compile("  [A-Z][A-Z0-9_]+ +\\S+" // progress: "  CC  mm/rmap.o"
+            + "|#.*" // a comment
+            + "|" // a blank line
+            + "|make.*(Error \\d+|Waiting for unfinished.*|not remade because of errors.)"); // make's summaries
 
     private static final Pattern MISSING_TOOL = Pattern.compile("(\\S+): (command )?not found");
-    /** make's report of a recipe with status 1, an error in a Makefile, or a missing prerequisite. */
+    /**
+     * make's messages that blame the sources, which all have three asterisks. They end in "Error 1" for a failed
+     * command, in "Stop." for an error in a Makefile, or in "needed by ..." for a missing file.
+     */
     private static final Pattern SOURCE_ERROR =
             Pattern.compile("(?m)\\*\\*\\* .*(] Error 1|  Stop\\.|, needed by .*)$");
 
-    /** Errors of the host. Lines with a leading bar are source code that gcc quotes, and do not count. */
-    private static final Pattern HOST_ERROR = Pattern.compile(
-            "(?m)^(bwrap: |(?![ \\d]*\\|).*("
-                    + ": (No space left on device|Disk quota exceeded|Cannot allocate memory|internal compiler error"
-                    + "|error while loading shared libraries|Killed signal)|out of memory allocating|] (Killed|Terminated)$)).*");
+    /** A line that reports a problem of the host. */
+    private static final Pattern HOST_ERROR = Pattern.compile("(?m)^(bwrap: " // any message of the sandbox, bubblewrap
+            + "|(?![ \\d]*\\|).*(" // or one of the texts below, except in source code that gcc quotes: "  12 | ..."
+            + ": (No space left on device|Disk quota exceeded|Cannot allocate memory|internal compiler error"
+            + "|error while loading shared libraries|Killed signal)"
+            + "|out of memory allocating"
+            + "|] (Killed|Terminated)$)).*");
 
     /** The number of lines after which no further error is shown. An error in a header repeats in every file. */
     private static final int ENOUGH_LINES = 40;
 
-    /** The lines before an error that name its function and the chain of includes. */
+    /** How many lines before the first error are shown. There, gcc names the function and the chain of includes. */
     private static final int CONTEXT_LINES = 10;
 
-    /** The objects that make began, without the suffix. */
+    /** Returns the objects that make has started to compile, as paths without the suffix, such as {@code mm/rmap}. */
     List<String> startedObjects() {
         return groups(STARTED);
     }
 
     /** Returns the objects whose compiler exited with the status {@code code}, as paths without the suffix. */
     List<String> objectsWithExitStatus(int code) {
+        // The line is like "make[3]: *** [scripts/Makefile.build:229: mm/rmap.o] Error 1".
         return groups(Pattern.compile("(?m)^make.*[ \\[](\\S+)\\.o] Error " + code + "$"));
     }
 
+    /** Returns group 1 of each match in the text. */
     private List<String> groups(Pattern pattern) {
         return pattern.matcher(text)
                 .results()
@@ -76,9 +86,13 @@ record MakeOutput(String text, int status) {
         if (status == 0) {
             return false;
         }
-        boolean stoppedOnPurpose = !objectsWithExitStatus(SKIPPED).isEmpty()
+        boolean hasDeliberateFailure = !objectsWithExitStatus(SKIPPED).isEmpty()
                 || !objectsWithExitStatus(PARSED).isEmpty();
-        return failedOnHost() || SOURCE_ERROR.matcher(text).find() || !stoppedOnPurpose;
+        if (!hasDeliberateFailure) {
+            return true;
+        }
+        // Deliberate failures explain the exit status, but there may be a real error besides them.
+        return failedOnHost() || SOURCE_ERROR.matcher(text).find();
     }
 
     /** Returns whether a signal, a full disk or another problem of the host has cut the build short. */

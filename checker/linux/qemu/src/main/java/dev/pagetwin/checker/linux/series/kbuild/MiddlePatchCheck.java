@@ -19,13 +19,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Checks that the tree compiles after each patch of a series but the last, as {@code git bisect} needs. {@link
- * KernelBuilder#middlePatches} is the caller. To be quick, no kernel is built:
+ * Checks that the kernel compiles after each patch of a series but the last, as {@code git bisect} needs. {@link
+ * KernelBuilder#middlePatches} is the caller. It has already built the <em>base</em>, the tree without the series, and
+ * the <em>patched</em> kernel, with the whole series. To be quick, this class builds no further kernel. For each patch:
  *
  * <ol>
- *   <li>For each patch, the files that it may have broken are chosen. A changed header is tested through one C file
- *       that includes it.
- *   <li>A patch passes at once if the build of the whole series has already compiled the same files.
+ *   <li>It chooses the files that the patch may have broken. A changed header is tested through one C file that
+ *       includes it.
+ *   <li>The patch passes at once if the build of the patched kernel has already compiled these files with the same
+ *       contents.
  *   <li>Otherwise the compiler checks the syntax of the files, and the result is cached.
  * </ol>
  */
@@ -33,12 +35,13 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
     /** An {@code #include} line. The group is the name of the included file. */
     private static final Pattern INCLUDE = Pattern.compile("(?m)^#\\s*include\\s*[<\"]([^>\"]+)");
 
-    /** The file that tests a header which no C file includes directly. This file reads most of mm's headers. */
+    /** The C file through which a header is tested if no C file includes it directly. It reads most of mm's headers. */
     private static final String CENTRAL_FILE = "mm/memory.c";
 
     /** Checks the syntax of the affected files after each patch but the last, and returns the results in order. */
     List<MiddlePatch> middlePatches(Build base, Build patched) throws IOException {
         List<PlannedCheck> plan = planChecks(base, patched);
+        // Unless all results are cached, run the missing checks on a throwaway copy of the base's object files.
         workspace.runOnScratchObjects(() -> plan.stream().allMatch(PlannedCheck::isDone), locked -> {
             for (PlannedCheck check : plan) {
                 if (!check.isDone()) {
@@ -76,12 +79,12 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
         // A single patch needs no check, so the costly search for includers is then skipped.
         Map<String, String> includerByFile = patches.size() > 1 ? findIncluders(patched) : Map.of();
         List<PlannedCheck> plan = new ArrayList<>();
-        // The cache key of each check includes the key of the check before it. All checks run on the same objects, so
-        // the Makefiles of earlier patches may have influenced the result.
+        // The cache key of each check includes the key of the check before it. The checks run one after the other in
+        // the same build directory, so the Makefiles of an earlier patch can influence the result of a later check.
         String key = Digest.of(base.directory().toString(), patched.directory().toString());
         for (int patchIndex = 0; patchIndex < patches.size() - 1; patchIndex++) {
             Set<String> sources = sourcesToCheck(patchIndex, includerByFile);
-            boolean isAlreadyCompiled = isCompiledByFinalBuild(patchIndex, sources, includerByFile);
+            boolean isAlreadyCompiled = isCompiledInPatchedKernel(patchIndex, sources, includerByFile);
             key = Digest.of(
                     key,
                     patches.get(patchIndex).after().toString(),
@@ -102,12 +105,16 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
      * Returns the files to compile after the patch at an index:
      *
      * <ul>
-     *   <li>the C and assembly files that it changes;
-     *   <li>if it changes a header or a build file, also the files that later patches change. No other file can be
-     *       broken: the whole series builds, so a file that this patch breaks must be repaired by a later patch.
+     *   <li>the files that this patch changes;
+     *   <li>if it changes a header or a build file, also the files that later patches change, as far as it may break
+     *       them.
      * </ul>
      *
-     * <p>A header, or a C file that another includes, is replaced by one C file that includes it.
+     * <p>No other file can be broken. The whole series builds, so if this patch breaks a file, a later patch must
+     * repair it.
+     *
+     * <p>A header cannot be compiled by itself, so the result has a C file that includes it instead. The same goes for
+     * a C file that another C file includes.
      */
     private Set<String> sourcesToCheck(int patchIndex, Map<String, String> includerByFile) throws IOException {
         Series series = jobs.series();
@@ -135,7 +142,13 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
         return sources;
     }
 
-    /** The files that later patches change, and that this edit of a header or build file may break. */
+    /**
+     * Returns the files that later patches change, and that one patch's edit of a header or build file may break.
+     *
+     * @param edited the path of the header or build file
+     * @param previous the tree before that patch
+     * @param version the tree after that patch
+     */
     private Set<String> laterFilesAffected(String edited, Overlay previous, Overlay version) throws IOException {
         Set<String> later = jobs.changedFiles(version, jobs.series().patched());
         // An edit of a build file may break any file.
@@ -160,14 +173,16 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
      * Whether the build of the patched kernel has already tested these files as they are after the patch at an index.
      * That is so if later patches change neither these files nor anything that they may depend on.
      */
-    private boolean isCompiledByFinalBuild(int patchIndex, Set<String> sources, Map<String, String> includerByFile)
+    private boolean isCompiledInPatchedKernel(int patchIndex, Set<String> sources, Map<String, String> includerByFile)
             throws IOException {
         Series series = jobs.series();
         Set<String> changedLater =
                 jobs.changedFiles(series.patches().get(patchIndex).after(), series.patched());
         for (String path : changedLater) {
-            boolean isOrdinaryCFile = KernelJobs.isNeverRunOnHost(path) && !includerByFile.containsKey(path);
-            if (!isOrdinaryCFile || sources.contains(path)) {
+            // Nothing else depends on a C file that no file includes, and that is not part of a tool that the build
+            // runs.
+            boolean affectsOnlyItself = KernelJobs.isNeverRunOnHost(path) && !includerByFile.containsKey(path);
+            if (!affectsOnlyItself || sources.contains(path)) {
                 return false;
             }
         }
@@ -194,7 +209,7 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
         return includerByFile;
     }
 
-    /** Puts the tree after the patch at an index into the workspace, and checks the syntax of some files. */
+    /** Puts the tree after the patch at an index into the build directory, and checks the syntax of some files. */
     private MiddlePatch checkPatch(int patchIndex, Set<String> sources) throws IOException {
         List<Series.Patch> patches = jobs.series().patches();
         int number = patchIndex + 1;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.series.coverage.binary;
 
 /**
- * Decodes the few arm64 instructions that branch or compute an address. A {@code word} is one 32-bit instruction. The
- * masks and bit positions are those of the Arm Architecture Reference Manual.
+ * Decodes the few arm64 instructions that branch or compute an address. A {@code word} is one 32-bit instruction, and
+ * {@code pc} is its address. The masks and bit positions are those of the Arm Architecture Reference Manual.
  */
 public final class A64 {
     /** The size of every arm64 instruction. */
@@ -19,7 +19,9 @@ public final class A64 {
 
     /** Whether an instruction is B.cond, CBZ, CBNZ, TBZ or TBNZ. */
     static boolean isConditionalBranch(int word) {
-        return (word & 0xff000010) == 0x54000000 || (word & 0x7c000000) == 0x34000000;
+        boolean isBCond = (word & 0xff000010) == 0x54000000;
+        boolean isCompareOrTestAndBranch = (word & 0x7c000000) == 0x34000000;
+        return isBCond || isCompareOrTestAndBranch;
     }
 
     static boolean isAdr(int word) {
@@ -35,26 +37,31 @@ public final class A64 {
         return (word & 0xffc00000) == 0x91000000;
     }
 
-    /** The distance of B or BL, in instructions. */
+    /** The distance from a B or BL to its target, in instructions; negative for a backward branch. */
     static int branchDistance(int word) {
-        return signedField(word, 0, 26);
+        return signedField(word, /* lowestBit= */ 0, /* width= */ 26);
     }
 
+    /** The address that an ADR computes. Its immediate counts bytes from {@code pc}. */
     static long adrTarget(int word, long pc) {
         return pc + adrImmediate(word);
     }
 
+    /** The address that an ADRP computes. Its immediate counts pages from the page that contains {@code pc}. */
     static long adrpTarget(int word, long pc) {
         return ((pc >> ADRP_SHIFT) + adrImmediate(word)) << ADRP_SHIFT;
     }
 
+    /** The constant that an ADD of an immediate adds. */
     static int addImmediate(int word) {
-        return field(word, 10, 12);
+        return field(word, /* lowestBit= */ 10, /* width= */ 12);
     }
 
     /** Joins the two parts of the immediate of ADR and ADRP: immhi in bits 5 to 23, and immlo in bits 29 and 30. */
     private static int adrImmediate(int word) {
-        return signedField(word, 5, 19) << 2 | field(word, 29, 2);
+        int immhi = signedField(word, /* lowestBit= */ 5, /* width= */ 19);
+        int immlo = field(word, /* lowestBit= */ 29, /* width= */ 2);
+        return immhi << 2 | immlo;
     }
 
     private static int field(int word, int lowestBit, int width) {
@@ -62,6 +69,8 @@ public final class A64 {
     }
 
     private static int signedField(int word, int lowestBit, int width) {
-        return (word << (Integer.SIZE - lowestBit - width)) >> (Integer.SIZE - width);
+        // Shift the field to the top of the int, and then down to bit 0. The second shift extends the sign.
+        int fieldAtTop = word << (Integer.SIZE - lowestBit - width);
+        return fieldAtTop >> (Integer.SIZE - width);
     }
 }

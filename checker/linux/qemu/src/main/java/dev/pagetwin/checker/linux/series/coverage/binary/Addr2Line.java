@@ -39,7 +39,7 @@ public record Addr2Line(Build build, Toolchain tools) {
                 addresses.stream().distinct().map(Long::toHexString).toList();
         Map<Long, List<InlinePosition>> chains = new HashMap<>();
         if (!hexAddresses.isEmpty()) {
-            // The addresses go into a file, because the sandbox takes at most 9,000 arguments.
+            // The addresses go into a file, because tools run in a sandbox that accepts at most 9,000 arguments.
             Directories.withTemporary(build.directory(), scratch -> {
                 Path addressFile = Files.write(scratch.resolve("addresses"), hexAddresses);
                 // Read the addresses from the file (@). Print addresses (-a), functions (-f) and inlined calls (-i),
@@ -81,9 +81,11 @@ public record Addr2Line(Build build, Toolchain tools) {
     }
 
     /**
-     * Finds the addresses at which the code of each inlined call starts. The compiler may split that code, so one call
-     * can have several starts. {@link LineDump} needs these addresses for clang, whose line table has no row for the
-     * line of an inlined call.
+     * Finds the addresses at which the code of each inlined call starts. {@link LineDump} needs them for clang, whose
+     * line table has no entry for the line of an inlined call.
+     *
+     * <p>The compiler may split the code of a call. For example, if statements 1, 2 and 5 in address order come from
+     * the same inlined call, then that call starts at statements 1 and 5.
      *
      * @param statements the addresses at which statements start
      * @return for the line of each inlined call, the addresses at which execution enters the inlined code

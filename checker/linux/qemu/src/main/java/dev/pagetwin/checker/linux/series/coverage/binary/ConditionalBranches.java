@@ -13,23 +13,28 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the conditional branch instructions of a built kernel, by decoding its Image, and looks up their source lines.
- * Coverage uses them to tell which branches belong to the conditions that a series changes. Instructions are numbered
- * by {@link Trace#instruction}.
+ * Finds the conditional branch instructions of a built kernel, and their source lines. The coverage report uses them
+ * to tell which branches belong to the conditions that a patch series changes.
+ *
+ * <p>The branches are decoded from the Image, the kernel's bootable binary. An <em>instruction number</em> is an
+ * instruction's address divided by 4, and cut to 24 bits ({@link Trace#instruction}).
  */
 public record ConditionalBranches(Build build, KernelSymbols symbols, Addr2Line addr2Line) {
     /**
      * Finds all conditional branches in the functions that contain one of these instructions.
      *
-     * @return the chain of source lines of each branch, innermost first, by the branch's instruction number
+     * @param instructions a set of instruction numbers
+     * @return a map from each branch's instruction number to its source lines. The first is the branch's own line. If
+     *     the branch is in inlined code, the lines of the inlined calls follow, innermost first
      */
     public Map<Integer, List<SourceLine>> inFunctionsContaining(BitSet instructions) {
         ByteBuffer image = ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN);
         long imageStart = symbols.imageStart();
         List<Long> branches = new ArrayList<>();
         for (FunctionRange function : symbols.functions()) {
-            // Kernel addresses are negative as longs, so the offsets from the start of the Image are compared instead.
-            boolean inImage = function.address() - imageStart >= 0 && function.end() - imageStart <= image.limit();
+            long startOffset = function.address() - imageStart;
+            long endOffset = function.end() - imageStart;
+            boolean inImage = startOffset >= 0 && endOffset <= image.limit();
             if (inImage && containsAny(function, instructions)) {
                 branches.addAll(conditionalBranches(function, image, imageStart));
             }

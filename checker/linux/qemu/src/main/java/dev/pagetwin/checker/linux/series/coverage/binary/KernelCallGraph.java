@@ -14,17 +14,18 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The call graph of a built kernel, from which coverage tells that code is unreachable. For each function it knows the
- * direct callers, the system calls that it implements, and whether its address is taken.
+ * The call graph of a built kernel. The coverage report uses it to recognise unreachable code. For each function, the
+ * graph has the direct callers, the system calls that it implements, and whether its address is taken.
  *
- * <p>The graph is decoded from the Image and its symbols, not from the source, so it also has the calls that macros
- * make. An address counts as taken if the Image stores it as a pointer, or if another function computes it.
+ * <p>The graph is decoded from the Image (the kernel's bootable binary) and its symbols. So it also has the calls that
+ * macros hide in the source. An address counts as taken if the Image stores it as a pointer, or if another function
+ * computes it.
  */
 public final class KernelCallGraph {
 
     /**
-     * A function. It extends from instruction {@code first} up to {@code end}, where the next symbol begins.
-     * Instructions are numbered by {@link Trace#instruction}.
+     * A function. It extends from instruction {@code first} up to {@code end}, where the next symbol begins. An
+     * instruction's number is its address divided by 4, and cut to 24 bits ({@link Trace#instruction}).
      */
     public static final class Node {
         /** The name, without a suffix such as {@code .constprop.0} that the compiler gives to a specialised copy. */
@@ -40,17 +41,17 @@ public final class KernelCallGraph {
         /** Whether the function may be called through a pointer. */
         public boolean addressTaken;
 
-        private Node(String symbol, long start, long next) {
+        private Node(String symbol, long startAddress, long endAddress) {
             name = symbol.replaceFirst("\\..*", "");
-            first = Trace.instruction(start);
-            end = first + (int) (next - start) / A64.INSTRUCTION_BYTES;
+            first = Trace.instruction(startAddress);
+            end = first + (int) (endAddress - startAddress) / A64.INSTRUCTION_BYTES;
         }
     }
 
     /** The functions by their start addresses. */
     private final NavigableMap<Long, Node> functions = new TreeMap<>();
 
-    /** The address of the start of the Image. */
+    /** The address of the start of the Image; 0 if no symbol marks it. */
     private long imageStart;
 
     private KernelCallGraph() {}
@@ -61,7 +62,7 @@ public final class KernelCallGraph {
      * @throws dev.pagetwin.checker.common.host.SetupException if {@code nm} cannot list the symbols
      */
     public static KernelCallGraph of(Build build, Toolchain tools) {
-        KernelCallGraph references = new KernelCallGraph();
+        KernelCallGraph graph = new KernelCallGraph();
         NavigableMap<Long, ElfSymbol> symbols = new TreeMap<>();
         String listing = tools.run(
                         build.directory(),
@@ -78,20 +79,21 @@ public final class KernelCallGraph {
             symbols.merge(
                     symbol.address(), symbol, (earlier, later) -> later.name().startsWith("_") ? earlier : later);
             if (symbol.name().equals(ElfSymbol.IMAGE_START)) {
-                references.imageStart = symbol.address();
+                graph.imageStart = symbol.address();
             }
         }
-        boolean foundImageStart = references.imageStart != 0;
+        boolean foundImageStart = graph.imageStart != 0;
         if (foundImageStart) {
-            references.addFunctionsAndReferences(
+            graph.addFunctionsAndReferences(
                     symbols, ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN));
         }
-        return references;
+        return graph;
     }
 
     /** Makes a node for each code symbol in the Image, and then finds the references to them. */
     private void addFunctionsAndReferences(NavigableMap<Long, ElfSymbol> symbols, ByteBuffer image) {
         symbols.forEach((start, symbol) -> {
+            // A function ends at the next symbol, or at the end of the Image.
             Long next = symbols.higherKey(start);
             long end = Math.min(imageStart + image.limit(), next == null ? Long.MAX_VALUE : next);
             if (symbol.isCode() && imageStart <= start && start < end) {
@@ -109,9 +111,10 @@ public final class KernelCallGraph {
             if (target == null) {
                 continue;
             }
-            Map.Entry<Long, ElfSymbol> table = symbols.floorEntry(imageStart + offset);
-            if (table != null && table.getValue().name().equals("sys_call_table")) {
-                int offsetInTable = (int) (imageStart + offset - table.getKey());
+            // The last symbol at or before the pointer names the variable or table that contains the pointer.
+            Map.Entry<Long, ElfSymbol> container = symbols.floorEntry(imageStart + offset);
+            if (container != null && container.getValue().name().equals("sys_call_table")) {
+                int offsetInTable = (int) (imageStart + offset - container.getKey());
                 target.systemCalls.add(offsetInTable / Long.BYTES);
             } else {
                 target.addressTaken = true;
@@ -140,11 +143,13 @@ public final class KernelCallGraph {
                 offsets.add(A64.addImmediate(word));
             }
         }
-        // Code computes an address as a page (ADRP) plus an offset (ADD). We do not track registers, and try every
-        // pair. A false pair can only make a function seem reachable.
+        // Code computes an address as a page (ADRP) plus an offset (ADD). We do not track registers, so we combine each
+        // page with each offset. A wrong combination may mark an unreachable function as reachable, but never the
+        // reverse.
         pages.forEach(page -> offsets.forEach(offset -> noteAddressTaken(page + offset, function)));
     }
 
+    /** Notes that {@code user} computes an address. This counts only if another function starts at that address. */
     private void noteAddressTaken(long address, Node user) {
         Node function = functions.get(address);
         if (function != null && function != user) {
@@ -152,9 +157,10 @@ public final class KernelCallGraph {
         }
     }
 
-    /** Returns the function that contains an instruction, if there is one. */
+    /** Returns the function that contains the instruction with this number, if there is one. */
     public Optional<Node> at(int instruction) {
-        long address = imageStart + (long) A64.INSTRUCTION_BYTES * (instruction - Trace.instruction(imageStart));
+        int instructionsFromStart = instruction - Trace.instruction(imageStart);
+        long address = imageStart + (long) A64.INSTRUCTION_BYTES * instructionsFromStart;
         Map.Entry<Long, Node> entry = functions.floorEntry(address);
         return entry == null || instruction >= entry.getValue().end ? Optional.empty() : Optional.of(entry.getValue());
     }

@@ -12,8 +12,8 @@ import java.util.TreeSet;
 /** The functions of a built kernel, with their addresses as nm lists them. nm runs on the first query. */
 public final class KernelSymbols {
     /**
-     * A function. The {@code size} is the distance to the next symbol, which is how the kernel computes the size in a
-     * stack frame.
+     * The addresses of a function. The {@code size} is the distance in bytes to the next symbol. The kernel prints the
+     * same size in a stack trace, such as the 0x80 in {@code try_to_unmap+0x1c/0x80}.
      */
     public record FunctionRange(long address, long size) {
         public long end() {
@@ -42,13 +42,17 @@ public final class KernelSymbols {
         return symbols().values().stream().flatMap(List::stream).toList();
     }
 
-    /** Returns the address of an instruction; the inverse of {@link Trace#instruction}. */
+    /**
+     * Returns the address of the instruction with this number. This is the inverse of {@link Trace#instruction}, which
+     * divides an address by 4 and drops its high bits.
+     */
     public long addressOf(int instruction) {
         long imageStart = imageStart();
-        return imageStart + (long) A64.INSTRUCTION_BYTES * (instruction - Trace.instruction(imageStart));
+        int instructionsFromStart = instruction - Trace.instruction(imageStart);
+        return imageStart + (long) A64.INSTRUCTION_BYTES * instructionsFromStart;
     }
 
-    /** Returns the address of the kernel Image's first byte, or 0 if vmlinux lacks that symbol. */
+    /** Returns the address at which the kernel's binary, the Image, starts; 0 if vmlinux has no symbol for it. */
     public long imageStart() {
         List<FunctionRange> start = symbols().get(ElfSymbol.IMAGE_START);
         return start == null ? 0 : start.get(0).address;

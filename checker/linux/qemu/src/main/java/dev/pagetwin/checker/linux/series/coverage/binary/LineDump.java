@@ -30,12 +30,12 @@ import java.util.TreeSet;
  * rmap.c     120   0xffff800080201000     x    a row; x marks the start of a statement
  * include/linux/mm.h:                          a heading: the next rows are from this file
  * mm.h        88   0xffff800080201008     x
- * mm.h         -   0xffff800080201040          a sequence of rows ends
+ * mm.h         -   0xffff800080201040          the end of a sequence: a run of rows for contiguous code
  * </pre>
  *
- * <p>A row maps a line number to an address. It has only the base name of its file, and the full path comes from the
- * last heading. But the first rows of each sequence have no heading. These rows are collected until the compilation
- * unit ends, and their path is then guessed from their base name.
+ * <p>A row maps a line number to an address. A row has only the base name of its file, so the full path is taken from
+ * the last heading. But readelf prints no heading at the start of a sequence, as in the row for rmap.c above. We
+ * collect such rows until the compilation unit ends, and then guess their path from their base name.
  *
  * <p>A parsed row is stored as one {@code long}, into which {@link LineTable#packRow} packs the line number and the
  * address.
@@ -72,7 +72,7 @@ final class LineDump {
     /** The addresses at which statements start; collected only if {@link #needsInlinedCalls}. */
     private final SortedSet<Long> statementAddresses = new TreeSet<>();
 
-    /** The base name that the {@link #rowsWithoutHeading} give, with a leading slash, such as {@code /rmap.c}. */
+    /** The file name in the {@link #rowsWithoutHeading}, with a slash put in front, such as {@code /rmap.c}. */
     private String nameWithoutHeading = "";
     /** The path of the current compilation unit. */
     private String compilationUnit = "";
@@ -111,7 +111,8 @@ final class LineDump {
             Files.delete(text);
         }
         dump.endCompilationUnit();
-        // Add the rows that clang omits. With gcc, no statements were collected, and this adds nothing.
+        // Add the rows for inlined calls, which clang omits. With gcc, statementAddresses is empty, and nothing is
+        // added.
         new Addr2Line(build, tools).inlinedCalls(dump.statementAddresses).forEach(dump::addRows);
         // Drop the files without rows, and the files outside the tree, whose paths are still absolute.
         dump.rowsByPath
@@ -149,7 +150,8 @@ final class LineDump {
      */
     private void parseRow(String line) {
         // A kernel has two million rows. Searching from the end is faster, as it skips the padding of the columns.
-        int addressColumn = line.endsWith(STATEMENT_MARK) ? line.lastIndexOf(KERNEL_ADDRESS) : NOT_FOUND;
+        boolean startsStatement = line.endsWith(STATEMENT_MARK);
+        int addressColumn = startsStatement ? line.lastIndexOf(KERNEL_ADDRESS) : NOT_FOUND;
         if (addressColumn == NOT_FOUND && line.contains(END_OF_SEQUENCE)) {
             // The next sequence starts without a heading.
             currentRows = rowsWithoutHeading;

@@ -25,12 +25,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Maps each source line of a built kernel to the instructions at which its statements start. Instructions are numbered
- * by {@link Trace#instruction}.
+ * Maps each source line of a built kernel to the instructions at which its statements start. An instruction is given
+ * by its number: its address divided by 4, and cut to 24 bits ({@link Trace#instruction}).
  *
- * <p>A <em>row</em> pairs one line number with one instruction. {@link LineDump} reads the table from the debug
- * information, which is slow, so it is cached in a binary file. That file has the number of source files, and then for
- * each its path, its number of rows, and the sorted rows.
+ * <p>A <em>row</em> of the table pairs one line number with one instruction. {@link LineDump} reads the rows from the
+ * debug information. That is slow, so the table is cached in a binary file. The cache starts with the number of source
+ * files. For each source file it then has the path, the number of rows, and the sorted rows.
  */
 public final class LineTable {
     /** The sorted rows of each file, by path. See {@link #packRow} for their encoding. */
@@ -80,7 +80,7 @@ public final class LineTable {
     private static LineTable read(Path cache) throws IOException {
         Map<String, long[]> files = new HashMap<>();
         try (var in = new DataInputStream(new BufferedInputStream(Files.newInputStream(cache)))) {
-            for (int left = in.readInt(); left > 0; left--) {
+            for (int filesLeft = in.readInt(); filesLeft > 0; filesLeft--) {
                 String path = in.readUTF();
                 long[] rows = new long[in.readInt()];
                 for (int i = 0; i < rows.length; i++) {
@@ -104,7 +104,7 @@ public final class LineTable {
         return new TreeSet<String>(files.keySet());
     }
 
-    /** The files with an instruction from {@code first} up to {@code end}, exclusive. */
+    /** The source files that have an instruction whose number is at least {@code first} and less than {@code end}. */
     public Set<String> paths(int first, int end) {
         Set<String> paths = paths();
         paths.removeIf(path ->
@@ -123,9 +123,9 @@ public final class LineTable {
     public Set<Integer> instructions(String path, int first, int last) {
         long[] rows = rows(path);
         Set<Integer> instructions = new HashSet<>();
-        // This key sorts just before the rows of the first line. No row has it, so the search returns -(insertion
-        // point) - 1.
-        long keyBeforeFirst = packRow(first, 0) - 1;
+        // Find the first row whose line is at least "first". The key is 1 less than the smallest possible such row. No
+        // row equals the key, so binarySearch() returns -start - 1, where start is the index of the next greater row.
+        long keyBeforeFirst = packRow(first, /* address= */ 0) - 1;
         int start = -Arrays.binarySearch(rows, keyBeforeFirst) - 1;
         for (int i = start; i < rows.length && line(rows[i]) <= last; i++) {
             instructions.add(instruction(rows[i]));

@@ -4,12 +4,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A run-time setting that a series adds, such as a sysfs file, a sysctl or a module parameter. Code that depends on one
- * often does not run until the user sets it. {@link Knobs} finds them.
+ * A run-time setting that a patch series adds, such as a sysfs file, a sysctl or a module parameter. Code that depends
+ * on a knob often does not run until the user sets the knob. {@link Knobs} finds the knobs of a series.
  *
- * @param name as its kind spells it, such as {@code zswap.enabled}
- * @param stateNames the variables, static keys and accessors through which code tests it
- * @param writeHandlers the functions that run when it is set
+ * @param name the name of the file or parameter. A module parameter includes its module, as in {@code zswap.enabled}
+ * @param path the source file that declares the knob
+ * @param line the line of the declaration
+ * @param writable whether the user can set the knob
+ * @param stateNames the variables, static keys, macros and functions through which kernel code reads the knob's value
+ * @param writeHandlers the functions that run when the knob is set
  */
 public record Knob(
         Kind kind,
@@ -41,8 +44,9 @@ public record Knob(
     }
 
     /**
-     * The option that sets this knob, such as {@code --append zswap.enabled=VALUE}. The source does not show a file's
-     * directory.
+     * Returns the pagetwin option that sets this knob, as a hint for the user, such as {@code --append
+     * zswap.enabled=VALUE}. A declaration does not tell in which directory a file appears, so the hint has a
+     * placeholder there.
      */
     public String option() {
         String start = switch (kind) {
@@ -55,15 +59,21 @@ public record Knob(
         return start + name + "=VALUE";
     }
 
-    /** Whether one of these paths or kernel parameters, each with or without its value, is this knob. */
+    /** Whether one of the settings names this knob; see {@link #isAmong(String, List)}. */
     public boolean isAmong(List<String> settings) {
         return isAmong(name, settings);
     }
 
-    /** Whether one of these paths or kernel parameters, each with or without its value, is the knob with this name. */
+    /**
+     * Whether one of the settings names the knob {@code name}. A setting is a path or a kernel parameter, optionally
+     * followed by {@code =VALUE}. For example, both {@code zswap.enabled=1} and {@code
+     * /sys/module/zswap/parameters/enabled} name the knob {@code zswap.enabled}.
+     */
     public static boolean isAmong(String name, List<String> settings) {
         for (String setting : settings) {
-            String key = setting.split("=", 2)[0].replace("/parameters/", "/");
+            String withoutValue = setting.split("=", 2)[0];
+            String key = withoutValue.replace("/parameters/", "/");
+            // The added dots ensure that only whole components match: "enabled" must not match "shmem_enabled".
             if (("." + dotted(key)).endsWith("." + dotted(name))) {
                 return true;
             }
@@ -71,7 +81,7 @@ public record Knob(
         return false;
     }
 
-    /** One spelling for paths, sysctl names and kernel parameters. */
+    /** Spells a path like a kernel parameter, so that they can be compared: {@code a/b-c} becomes {@code a.b_c}. */
     private static String dotted(String name) {
         return name.replace('/', '.').replace('-', '_');
     }

@@ -13,13 +13,12 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The macro, call or table entry that declares a <em>knob</em>: a file of sysfs, procfs or the like, or a kernel
- * parameter. A declaration is
- * recognised by its first three tokens, in one of two forms:
+ * The piece of kernel source that declares a <em>knob</em>, which is a kernel parameter or a file in sysfs, procfs or
+ * the like. A declaration is recognised by three consecutive tokens, in one of two forms:
  *
  * <ul>
- *   <li>{@code MACRO(name, ...)}, as in {@code module_param(enabled, bool, 0644)};
- *   <li>{@code .field = "name"}, as in the {@code .procname} of a sysctl table.
+ *   <li>{@code MACRO ( name}, as in {@code module_param(enabled, bool, 0644)}. A function call counts as a macro here;
+ *   <li>{@code field = "name"}, as in the entry {@code .procname = "swappiness"} of a sysctl table.
  * </ul>
  *
  * @param name the name of the file or parameter, without quotes
@@ -27,7 +26,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param words the tokens of the macro and its arguments, or of the rest of the table entry
  */
 public record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
+    /** Macros such as {@code __ATTR}, {@code __ATTR_RW} and {@code DEVICE_ATTR_ADMIN_RO}. */
     private static final Pattern SYSFS = Pattern.compile("\\w*_ATTR(_ADMIN)?(_R[OW]|_WO)?(_MODE)?");
+    /** The calls that create a debugfs file, such as {@code debugfs_create_u32}. */
     private static final Pattern DEBUGFS = Pattern.compile("debugfs_create_(?!dir|symlink|automount)\\w+");
     private static final Pattern MODULE_PARAMETER =
             Pattern.compile("module_param(_named|_cb|_call|_string|_array)?(_unsafe)?");
@@ -44,7 +45,8 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
         List<Token> tokens = file.tokens();
         for (int i = 0; i + 2 < tokens.size(); i++) {
             Token token = tokens.get(i);
-            if (token.directive()) {
+            boolean isInPreprocessorDirective = token.directive();
+            if (isInPreprocessorDirective) {
                 continue;
             }
             Kind kind = switch (tokens.get(i + 1).text()) {
@@ -66,7 +68,8 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
         if (field.text().equals("procname")) {
             return Kind.SYSCTL;
         }
-        // A .name field names a cgroup file if it is part of a definition of a struct cftype.
+        // A .name field names a cgroup file if it is part of a definition of a struct cftype. (A "unit" is one piece of
+        // the parsed file, such as a statement or a whole definition.)
         boolean namesCgroupFile = field.text().equals("name")
                 && file.unitIndexesOnLines(field.line(), field.line())
                         .anyMatch(i -> file.units().get(i).words().contains("cftype"));
@@ -92,7 +95,10 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
         return BOOT_PARAMETERS.contains(word) ? Kind.BOOT_PARAMETER : null;
     }
 
-    /** The words up to the end of the macro's arguments, of the statement, or of the entry in a table. */
+    /**
+     * Returns the tokens of the declaration that begins at index {@code start}. A macro ends with its closing
+     * parenthesis. A table entry ends before the next semicolon or closing brace.
+     */
     private static List<String> wordsFrom(List<Token> tokens, int start) {
         boolean isMacro = tokens.get(start + 1).text().equals("(");
         List<String> words = new ArrayList<>();
@@ -113,11 +119,12 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
     }
 
     /**
-     * Whether this declares a file whose name can be read from the source. Except for sysfs, the name must be a string
-     * literal.
+     * Whether this declares a file, and {@link #name} is the file's real name. A sysfs macro takes the name without
+     * quotes. For the other kinds of file, the name must be a string literal, and not a variable.
      */
     public boolean isNamedFile() {
-        return kind == Kind.SYSFS || (kind != Kind.BOOT_PARAMETER && words.contains('"' + name + '"'));
+        boolean nameIsStringLiteral = words.contains('"' + name + '"');
+        return kind == Kind.SYSFS || (kind != Kind.BOOT_PARAMETER && nameIsStringLiteral);
     }
 
     /** Whether the user can set the knob, as far as the declaration shows. */
@@ -131,9 +138,13 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
     }
 
     /**
-     * Whether a function or table handles this knob. The declaration may name it as an argument. By convention,
-     * {@code x_fops} also stands for {@code x_show} and {@code x_write}, and a sysfs file {@code x} has the handlers
-     * {@code x_show} and {@code x_store}.
+     * Whether the function or table of operations with the name {@code handler} serves this knob. That is so if:
+     *
+     * <ul>
+     *   <li>the declaration mentions the handler;
+     *   <li>the handler is {@code x_show} or {@code x_write}, and the declaration mentions {@code x_fops}; or
+     *   <li>the handler is {@code x_show} or {@code x_store}, and the knob is the sysfs file {@code x}.
+     * </ul>
      */
     public boolean hasHandler(String handler) {
         return words.contains(handler)
@@ -141,7 +152,10 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
                 || sysfsHandlers().contains(handler);
     }
 
-    /** The functions that the declaration names: by its arguments, by convention, or through a table of operations. */
+    /**
+     * Returns the functions in a file that serve this knob: the functions that the declaration mentions, the functions
+     * in a table of operations that it mentions, and the {@link #sysfsHandlers}.
+     */
     public List<SourceFunction> handlersIn(SourceFile file) {
         Set<String> named = new HashSet<>(words);
         named.addAll(sysfsHandlers());
@@ -159,6 +173,7 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
                 .toList();
     }
 
+    /** Returns the conventional handlers of a sysfs file {@code x}: {@code x_show} and {@code x_store}. */
     private List<String> sysfsHandlers() {
         return kind == Kind.SYSFS ? List.of(name + "_show", name + "_store") : List.of();
     }

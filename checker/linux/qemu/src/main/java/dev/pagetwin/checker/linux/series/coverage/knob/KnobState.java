@@ -15,18 +15,22 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Guesses the names through which code can test a new {@link Knob}, so that {@code GapFinder} can tell that a condition
- * depends on the knob. These names are the knob's state:
+ * Guesses the C names through which kernel code reads a {@link Knob}, a run-time setting that a patch series adds.
+ * With these names, the coverage report can tell that a condition depends on the knob.
+ *
+ * <p>For example, the write handler of a sysfs file sets the variable {@code enabled}, and the function {@code
+ * is_enabled()} returns that variable. We call these two names the knob's <em>state</em>. It is collected in three
+ * steps:
  *
  * <ol>
- *   <li>the new names in the knob's declaration, such as the variable of a module parameter;
- *   <li>the new variables and fields that its write handlers store to;
- *   <li>the new macros and short functions whose value depends on the state so far.
+ *   <li>the names in the knob's declaration, such as the variable of a module parameter;
+ *   <li>the variables and fields that its write handlers store to;
+ *   <li>the macros and short functions whose value depends on a name that was already collected.
  * </ol>
  *
- * <p>For example, take a sysfs file whose write handler sets the new variable {@code enabled}, and a new function
- * {@code is_enabled()} that returns it. Both names are the knob's state. A name is new if the changed files did not
- * contain it before the series. In a set of names, a field of a struct has a leading dot.
+ * <p>Only new names count, which the changed files did not contain before the series. A field of a struct is written
+ * with a leading dot, as in {@code .enabled}. The parser divides a file into {@link Unit}s, such as statements and
+ * definitions, and a unit's <em>words</em> are its tokens.
  */
 final class KnobState {
     /** The functions and macros that store to one of their arguments. */
@@ -34,8 +38,8 @@ final class KnobState {
             "WRITE_ONCE|static_(branch|key)_\\w+|kstrto\\w+|sscanf|atomic\\w*_set|\\w*(set|clear|assign)_bit");
 
     /**
-     * The most statements in an <em>accessor</em>, a function that only returns something about a knob's state. A
-     * longer function does other work, so its result may not depend on the knob.
+     * The maximum number of statements in an <em>accessor</em>, a function like {@code is_enabled()} above. A longer
+     * function probably does other work, so its result need not depend on the knob.
      */
     private static final int MAX_ACCESSOR_STATEMENTS = 4;
 
@@ -91,17 +95,21 @@ final class KnobState {
         }
     }
 
-    /** Returns the names through which code can test a knob, in the three steps of the class comment. */
+    /**
+     * Returns the knob's state, collected in the three steps of the class comment.
+     *
+     * @param writers the knob's write handlers
+     */
     Set<String> findState(KnobDeclaration declaration, List<SourceFunction> writers) {
-        // Step 1: the names in the declaration, whose first word is the macro or function itself.
+        // Step 1: the names in the declaration. Its first word, such as module_param, is skipped.
         List<String> arguments =
                 declaration.words().subList(1, declaration.words().size());
         Set<String> state = new HashSet<>(Unit.names(arguments));
         // Step 2: the names that the handlers store to. A handler may leave the store to a new function that it calls.
         List<SourceFunction> storingFunctions = new ArrayList<>(writers);
-        for (SourceFunction setter : newFunctions().toList()) {
-            if (writers.stream().anyMatch(writer -> writer.mentions(setter.name()))) {
-                storingFunctions.add(setter);
+        for (SourceFunction helper : newFunctions().toList()) {
+            if (writers.stream().anyMatch(writer -> writer.mentions(helper.name()))) {
+                storingFunctions.add(helper);
             }
         }
         for (SourceFunction function : storingFunctions) {

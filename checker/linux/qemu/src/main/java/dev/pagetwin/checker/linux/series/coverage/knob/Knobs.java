@@ -16,32 +16,33 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Finds the {@link Knob}s that a series adds: sysfs files, sysctls, module parameters and other run-time settings.
- * {@code PatchCoverage} needs them to explain that code did not run because the user has not set one.
+ * Finds the {@link Knob}s that a patch series adds: sysfs files, sysctls, module parameters and other run-time
+ * settings. The coverage report can then explain that some code did not run because the user has not set a knob.
  *
- * <p>A knob is new if a hunk adds its {@link KnobDeclaration}, and no hunk deletes a declaration of the same name.
- * Everything is judged from the tokens of the changed files, by the kernel's naming conventions.
+ * <p>A knob is new if a hunk adds its {@link KnobDeclaration}, and no hunk deletes a declaration of the same name. This
+ * class only looks at the tokens of the changed files, and relies on the kernel's naming conventions.
  */
 public final class Knobs {
 
     /** The usual names of handlers that set a knob. */
     private static final Pattern WRITER_NAME =
             Pattern.compile("(store|write|set)_.*|.*_(store|write|set|handler|setup)");
-    /** The usual names of handlers that do not set it. */
+    /** The usual names of handlers that do not set a knob. */
     private static final Pattern READER_NAME = Pattern.compile("(.*_)?(show|read|get|open|release)(_.*)?");
 
     /** The index of the value among the words of {@code # define NAME value}. */
     private static final int MACRO_VALUE_INDEX = 3;
 
     /**
-     * The start of a regex for a Makefile's line such as {@code zram-y := a.o b.o}. The caller appends the name of an
-     * object, and the group then gives the module into which that object is linked, here {@code zram}.
-     *
-     * <p>In place of {@code -y} there may be {@code -objs} or {@code -$(CONFIG_X)}. Lists such as {@code obj-y} name no
-     * module, and do not match. The final lookbehind makes the object's name start at a word boundary.
+     * The start of a regex that finds the module into which an object is linked. The caller appends the object's name.
+     * With {@code a.o} appended, the regex matches the Makefile line {@code zram-y := a.o b.o}, and group 1 is
+     * {@code zram}.
      */
-    private static final String MODULE_OBJECTS =
-            "(?m)^(?!obj-|lib-|mmu-)([\\w-]+?)-(?:y|objs|\\$\\S+)\\s*[:+]?=.*(?<![\\w-])";
+    private static final String MODULE_OBJECTS = "(?m)^(?!obj-|lib-|mmu-)" // obj-y and the like name no module
+            + "([\\w-]+?)" // the module
+            + "-(?:y|objs|\\$\\S+)" // -y, -objs or -$(CONFIG_X)
+            + "\\s*[:+]?=.*" // the assignment, and any earlier objects
+            + "(?<![\\w-])"; // the object's name must not be the end of a longer name
 
     private final PatchedTree tree;
     private final KnobState knobState;
@@ -51,7 +52,7 @@ public final class Knobs {
         this.knobState = knobState;
     }
 
-    /** Finds the new knobs. {@code isCompiled} tells whether a line of a file is in the kernel. */
+    /** Finds the new knobs. {@code isCompiled} tells whether a line of a file is compiled into the kernel. */
     public static List<Knob> addedBy(Series series, PatchedTree tree, BiPredicate<SourceFile, Integer> isCompiled) {
         List<Series.FileChange> changes = series.changes().stream()
                 .filter(change -> SourceFile.isSource(change.path()))
@@ -90,7 +91,10 @@ public final class Knobs {
         return names;
     }
 
-    /** Completes a declaration to a knob, with its write handlers and the names that can test it. */
+    /**
+     * Makes a knob from a declaration. Adds the functions that set the knob, and its <em>state</em>: the variables,
+     * macros and functions through which kernel code reads its value.
+     */
     private Knob toKnob(SourceFile file, KnobDeclaration declaration) {
         boolean writable = declaration.isWritable();
         List<SourceFunction> writers = declaration.handlersIn(file).stream()
@@ -109,7 +113,7 @@ public final class Knobs {
                 writerNames);
     }
 
-    /** Whether a handler may set its knob. If its name follows neither convention, it is assumed to set the knob. */
+    /** Whether a handler may set its knob. We assume so, unless its name looks like a reader's and not a writer's. */
     private static boolean maySetKnob(String handler) {
         return WRITER_NAME.matcher(handler).matches()
                 || !READER_NAME.matcher(handler).matches();
@@ -126,9 +130,10 @@ public final class Knobs {
                 return unit.words().get(MACRO_VALUE_INDEX).replace("\"", "");
             }
         }
-        // For mm/zswap.c, the stem is "zswap" and the Makefile is mm/Makefile. Its continued lines are joined.
+        // For mm/zswap.c, the stem is "zswap" and the Makefile is mm/Makefile.
         String stem = file.path().replaceAll(".*/|\\.c$", "");
         String makefilePath = file.path().replaceFirst("[^/]*$", "Makefile");
+        // Join each line that ends in a backslash with the next line.
         String makefile = tree.textIfPresent(makefilePath).replace("\\\n", " ");
         Matcher linkedInto =
                 Pattern.compile(MODULE_OBJECTS + Pattern.quote(stem + ".o")).matcher(makefile);

@@ -19,9 +19,10 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Gives the measurement of coverage the sources and the config of the patched kernel. A file that the series changes is
- * taken from the series. Any other file is read from the user's tree. Files are read and parsed on demand, and cached
- * by path.
+ * The sources, config and call graph of a kernel with a patch series applied, for the coverage report.
+ *
+ * <p>pagetwin never patches the user's tree on disk. So a file that the series changes is taken from the {@link
+ * Series}, and any other file is read from that tree. Files are read and parsed on demand, and cached by path.
  */
 public final class PatchedTree {
     private final Path root;
@@ -40,11 +41,14 @@ public final class PatchedTree {
         this.build = build;
         this.tools = tools;
         this.root = root;
+        // First the files in which the patched kernel differs from the tree on disk, then the files that the series
+        // changes.
         series.patched().files().forEach((path, entry) -> patchedTexts.put(path, entry.text()));
         series.changes().forEach(change -> patchedTexts.put(change.path(), change.after()));
         series.changes().forEach(change -> unpatchedTexts.put(change.path(), change.before()));
         Set<String> changed =
                 series.changes().stream().map(Series.FileChange::path).collect(Collectors.toSet());
+        // Sort by rank. The sort is stable, so files of the same rank stay in alphabetical order.
         compiledPaths = build.inputs().stream()
                 .sorted()
                 .sorted(Comparator.comparingInt(path -> searchRank(path, changed)))
@@ -58,8 +62,8 @@ public final class PatchedTree {
     }
 
     /**
-     * Ranks a file for searches that stop after a few files: changed files first, then memory management, then the
-     * rest.
+     * Returns a file's rank in {@link #filesMentioning}, which stops after a few matches. Changed files are searched
+     * first, then the files of memory management, and then the rest.
      */
     private static int searchRank(String path, Set<String> changed) {
         if (changed.contains(path)) {
@@ -107,7 +111,7 @@ public final class PatchedTree {
                 .toList();
     }
 
-    /** A changed file as it is without the series. */
+    /** Returns a file that the series changes, as it was before the series, parsed. */
     public SourceFile unpatchedFile(String path) {
         return unpatchedFiles.computeIfAbsent(
                 path, unused -> SourceFile.of(path, unpatchedTexts.getOrDefault(path, "")));
