@@ -7,36 +7,42 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells {@link DifferingStates} how promising a state is in which the pages of the patched kernel differ from those of
- * the unpatched kernel. A state ranks the higher, the more about it is new.
+ * Ranks a state of memory in which the pages of the patched kernel differ from those of the <em>base</em>, the kernel
+ * without the patch. {@link DifferingStates} explores the best-ranked states first. A state ranks high if it is unlike
+ * the states that were ranked before.
  *
- * <p>A <em>fact</em> is one property of a page, such as a flag. A <em>difference</em> is the list of the facts that
- * only one of the kernels has, such as {@code [+no saved tags, -saved tags]}.
+ * <p>A <em>fact</em> is one property of a page, such as a flag. A state's <em>difference</em> is the list of the facts
+ * that hold on only one of the kernels, such as {@code [+no saved tags, -saved tags]}. A plus stands for the patched
+ * kernel, and a minus for the base.
  */
 final class DifferenceRanker {
     /** What a differing state was the first to show. The most promising comes first. */
     enum Rank {
-        /** No earlier state differed in exactly these facts. */
+        /** No earlier state had this difference. */
         NEW_DIFFERENCE,
-        /** The difference is known, but the pages of the base have a fact that has not yet occurred with it. */
+        /** Earlier states had this difference, but this state's pages have a fact on the base that theirs lacked. */
         NEW_FACT,
-        /** The difference is known, but the start state has a value that has not yet occurred with it. */
+        /**
+         * Earlier states had this difference, but this test began with a new value of some start condition, such as
+         * {@code folio=pmd}.
+         */
         NEW_VALUE,
-        /** Only the exact pair of states is new: the VMAs and pages of the patched kernel, and the base's pages. */
+        /** Nothing above is new, but no earlier state had exactly the same VMAs, and the same pages on both kernels. */
         NEW_PAIR
     }
 
-    /** A detail, such as a fact or a value of the start state, that has occurred together with a difference. */
+    /** A detail, such as a fact or a start condition, that some state has had together with this difference. */
     private record SeenDetail(List<String> difference, String detail) {}
 
     private final Set<SeenDetail> seen = new HashSet<>();
 
     /**
-     * Records all details of a differing state, and returns the best rank that a new one earns. Null if none is new.
+     * Records all details of a differing state, and returns the state's rank. Returns null if no detail is new.
      */
     @Nullable
     Rank recordAndRank(PageDifference state) {
         List<String> difference = state.differing();
+        // The difference is recorded as a detail of itself, so that one set also tells whether it has occurred at all.
         boolean isNewDifference = addDetails(difference, List.of(difference));
         boolean hasNewFact = addDetails(difference, state.ofBase());
         boolean hasNewValue = addDetails(difference, state.after().start().values());
@@ -53,7 +59,7 @@ final class DifferenceRanker {
         return isNewPair ? Rank.NEW_PAIR : null;
     }
 
-    /** Records that details have occurred with a difference, and returns whether one of them had not before. */
+    /** Records that details have occurred with a difference. Returns whether any of them is new for that difference. */
     private boolean addDetails(List<String> difference, List<?> details) {
         boolean hasNewDetail = false;
         for (Object detail : details) {

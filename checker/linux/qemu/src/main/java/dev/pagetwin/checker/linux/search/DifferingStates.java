@@ -20,29 +20,35 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A priority queue of the states of memory in which the patched kernel differs from the unpatched kernel. A difference
- * is not yet a bug, so the search takes states from here to find out whether it does harm:
+ * is not yet a bug, so the search makes further system calls in these states to find out whether it does harm:
  *
  * <ol>
  *   <li>{@link #add} queues a state. There are far more than the search can test, so each gets a penalty, which is low
  *       if the state shows something new and is cheap to build.
- *   <li>{@link #nextTurn} gives the state with the lowest penalty a <em>turn</em>: one job makes further calls there,
- *       and reads the pages back after each.
+ *   <li>{@link #nextTurn} gives the state with the lowest penalty a <em>turn</em>: one batch of tests. Each test makes
+ *       a further call in that state, and then reads the pages back to check their contents.
  *   <li>If the pages still differ after such a call, the new state is queued too. The calls made since the kernels
  *       first differed are a <em>chain</em>.
  *   <li>{@link #endTurn} puts the state back, with a higher penalty.
  * </ol>
+ *
+ * <p>A {@link State} is described by how to reach it: a start state, such as a swapped-out folio, and a list of calls.
+ * Each call is a {@link Move}.
  */
 public final class DifferingStates {
     /** How many calls a chain may add to the state in which the kernels first differed. */
     private static final int MAX_CHAIN_CALLS = 8;
 
-    /** The penalty of a state for each {@link Rank}. For comparison, each call of its chain adds 1. */
+    /** A state's penalty grows by this much for each {@link Rank} below the best. Each call of its chain adds 1. */
     private static final int PENALTY_PER_RANK = 2;
 
     /** Added to a state's penalty for each turn that it has had. */
     private static final int PENALTY_PER_TURN = 4;
 
-    /** This many non-default values in a start state add 1 to the penalty, since an unusual value may hide the harm. */
+    /**
+     * A start state has settings such as {@code folio=pmd}. An unusual setting may hide the harm of a difference, so
+     * the penalty grows by 1 whenever this many settings have a non-default value.
+     */
     private static final int NON_DEFAULT_VALUES_PER_PENALTY = 4;
 
     /**
@@ -55,7 +61,7 @@ public final class DifferingStates {
      */
     public record DifferingState(State state, List<String> differing, int callsInChain, boolean isNewDifference) {}
 
-    /** The calls that one job is to make in a differing state. */
+    /** The calls that one batch of tests is to try in a differing state. */
     public record Turn(State state, List<Move> moves) {}
 
     /**
@@ -70,32 +76,39 @@ public final class DifferingStates {
             new PriorityQueue<>(Comparator.comparingInt(Waiting::penalty).thenComparingInt(Waiting::arrival));
 
     /**
-     * The states whose turn is still running. A state gets no second turn until its first has ended, since the first
-     * turn may find better states.
+     * The states whose turn is still running. Such a state is kept out of the queue until the turn has ended, since the
+     * turn may find better states to test next.
      */
     private final Map<State, Waiting> running = new HashMap<>();
 
     /** Every state that has ever been queued for a turn. */
     private final Map<State, DifferingState> everQueued = new HashMap<>();
 
+    /** Tells how much is new about a state. */
     private final DifferenceRanker ranker = new DifferenceRanker();
+
+    /** A second queue of differing states; see {@link #nextForPagingRules}. */
     private final PagingCheckQueue pagingChecks = new PagingCheckQueue();
+
+    /** The states that start a chain with a new kind of difference; see {@link #causes()}. */
     private final List<DifferingState> causes = new ArrayList<>();
 
-    /** For each list of {@link DifferingState#differing} properties, the moves that have changed that list. */
+    /**
+     * For each list of {@link DifferingState#differing} properties, the calls after which other properties differed.
+     */
     private final Map<List<String>, Set<Move>> movesChangingDifference = new HashMap<>();
 
-    /** The differing states in which at least one further call has been made and read back. */
+    /** The differing states in which at least one further call has been tested. */
     private final Set<State> followed = new HashSet<>();
 
-    /** The states after the calls that have followed a differing state. */
+    /** The states that those further calls have led to. */
     private final Set<State> chainEnds = new HashSet<>();
 
     private int longestChain;
 
     /**
-     * Queues a state whose pages differ, unless nothing about it is new. A state whose chain has reached {@link
-     * #MAX_CHAIN_CALLS} gets no turn, and is only checked against the rules on reclaim and mlock.
+     * Queues a state whose pages differ, unless nothing about it is new. The state is queued both for a turn and for
+     * {@link #nextForPagingRules}. If its chain has reached {@link #MAX_CHAIN_CALLS}, it gets no turn.
      */
     void add(PageDifference difference) {
         State state = difference.after();
@@ -108,6 +121,7 @@ public final class DifferingStates {
         }
         int callsInChain = previousInChain == null ? 0 : previousInChain.callsInChain + 1;
         if (callsInChain >= MAX_CHAIN_CALLS) {
+            // The state is not ranked, and gets the lowest rank.
             pagingChecks.add(state, Rank.NEW_PAIR);
             return;
         }
@@ -133,7 +147,10 @@ public final class DifferingStates {
         return PENALTY_PER_RANK * rank.ordinal() + callsInChain + costPenalty + startStatePenalty;
     }
 
-    /** Takes the next state to check against the rules on reclaim and mlock. Returns null if none is waiting. */
+    /**
+     * Takes the next state to check against the two paging rules: a full reclaim leaves no page resident, and a present
+     * small page in a locked VMA is mlocked. Returns null if no state is waiting.
+     */
     public @Nullable State nextForPagingRules() {
         return pagingChecks.poll();
     }
@@ -144,8 +161,8 @@ public final class DifferingStates {
     }
 
     /**
-     * Queues the first state in which a certain counter or result differs, even if its pages agree. A wrong flag of a
-     * VMA, for example, may reach the pages only with a later call.
+     * Queues a state because it is the first in which a certain observable, such as a counter or a call's result,
+     * differs. The pages need not differ yet: a wrong flag of a VMA, for example, may affect them only in a later call.
      */
     void addFirstOfObservable(State state) {
         enqueue(
@@ -162,15 +179,16 @@ public final class DifferingStates {
     }
 
     /**
-     * Returns the states whose last call first made the kernels differ, and did so in a new way. The list only grows.
+     * Returns the states in which the kernels agreed until the last call, and then differed in a new way. That call is
+     * thus the cause of the difference. The list only grows.
      */
     public List<DifferingState> causes() {
         return causes;
     }
 
     /**
-     * Returns the moves that have changed this difference into a different one. These moves evidently depend on the
-     * differing properties.
+     * Returns the calls that were made in a state with these differing properties, and after which other properties
+     * differed. Such a call evidently depends on the properties.
      */
     public Set<Move> movesThatChanged(List<String> differing) {
         return movesChangingDifference.getOrDefault(differing, Set.of());
@@ -208,8 +226,8 @@ public final class DifferingStates {
     }
 
     /**
-     * Updates the statistics with the calls that a job has made in differing states. A call counts only if its pages
-     * were read back, and it had no injected failure.
+     * Updates the statistics with the further calls that a batch of tests has made in differing states. A call counts
+     * only if the pages were read back after it, and if no failure was injected into it.
      */
     void countFollowingCalls(JobResult result) {
         for (JobResult.TestedTransition tested : result.transitions()) {
@@ -239,7 +257,7 @@ public final class DifferingStates {
         return chainEnds.size();
     }
 
-    /** The most calls that a chain has made after the kernels first differed, without the read-back. */
+    /** The number of calls in the longest chain. The calls that read the pages back do not count. */
     public int longestChain() {
         return longestChain;
     }

@@ -16,25 +16,28 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs jobs. Their results come in the order of their submission, so a search is the same on any engine. */
+/**
+ * Runs {@link Job}s, which are the batches of tests of a search for kernel bugs. An engine may run jobs in parallel,
+ * but returns their results in the order of submission. So a search goes the same way on any engine.
+ */
 public interface Engine extends AutoCloseable {
     void submit(Job job);
 
     /**
-     * Waits for the result of the oldest job. After a stop the result may be incomplete.
+     * Waits for the result of the oldest job. The result may be incomplete if the search has been asked to stop.
      *
      * @throws GuestException if QEMU fails
      * @throws Runner.Crash if the kernel crashes with no program running
      */
     JobResult take();
 
-    /** Gives up the other jobs, and waits until their VMs are free. */
+    /** Abandons the jobs whose results have not been taken, and waits until their VMs are free. */
     @Override
     void close();
 
     /**
-     * Runs jobs on threads of this process, each with a {@link Worker} of its own. The thread that calls {@link #take}
-     * runs jobs too, so a search with one thread needs only the VMs that this thread has.
+     * Runs jobs on threads of this process. Each thread has a {@link Worker} of its own, which runs the job in VMs. The
+     * thread that calls {@link #take} runs jobs too, so a search with one thread starts no further thread or VM.
      */
     final class Threads implements Engine {
         private final Deque<FutureTask<JobResult>> pending = new ArrayDeque<>();
@@ -45,7 +48,10 @@ public interface Engine extends AutoCloseable {
         /** The threads other than the caller's, or null if there are none. */
         private final @Nullable ExecutorService helpers;
 
-        /** The steps of the budget that the caller's thread has yet to run before the helpers start. */
+        /**
+         * How much more work the caller's thread does alone before the helpers start, in steps. A step is about the
+         * cost of one system call.
+         */
         private long stepsAlone;
 
         public Threads(Kernels kernels, int threads, Stop stop) {
@@ -53,8 +59,8 @@ public interface Engine extends AutoCloseable {
         }
 
         /**
-         * The other threads start after {@code stepsAlone} steps, because starting is costly: each thread has to boot
-         * guests of its own.
+         * Creates an engine whose helper threads start only after the caller's thread has done {@code stepsAlone} steps
+         * of work. Starting them is costly, since each thread has to boot VMs of its own.
          */
         public Threads(Kernels kernels, int threads, long stepsAlone, Stop stop) {
             this.stepsAlone = stepsAlone;
@@ -84,8 +90,8 @@ public interface Engine extends AutoCloseable {
          */
         @Override
         public JobResult take() {
-            // This thread works until the oldest job is done. If another thread has begun a task, run() returns at
-            // once.
+            // Instead of waiting idly, run pending jobs until the oldest is done. If a helper has begun a task already,
+            // run() returns at once.
             for (FutureTask<JobResult> task : pending) {
                 if (pending.element().isDone()) {
                     break;
@@ -96,6 +102,7 @@ public interface Engine extends AutoCloseable {
                 JobResult result = pending.remove().get();
                 if (stepsAlone > 0) {
                     stepsAlone -= result.steps();
+                    // This has no effect until stepsAlone is used up. Then the helpers get all jobs that are pending.
                     pending.forEach(this::offerToHelpers);
                 }
                 return result;

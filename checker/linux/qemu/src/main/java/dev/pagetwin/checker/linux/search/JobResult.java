@@ -17,20 +17,22 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The findings and statistics of a {@link Job}. The result starts {@link #empty}, and the job adds to its lists as it
- * runs. Each kind of job fills only some of them. The <em>base</em> is the kernel without the patch.
+ * The findings and statistics of a {@link Job}, which is a batch of tests on a real kernel. The result starts
+ * {@link #empty}, and the job adds to its lists as it runs. Each kind of job fills only some of them. The <em>base</em>
+ * is the kernel without the patch.
  *
- * @param transitions each with the kernel code that its call ran
- * @param pageDifferences the states whose pages differ from those of the base
- * @param randomCalls the calls of random programs. Each has the code that no earlier call of its program ran.
+ * @param transitions the tests of a single call in a given state of memory
+ * @param pageDifferences the states of memory whose pages differ from those on the base
+ * @param randomCalls the calls of random programs
  * @param schedules the races that have passed
  * @param replayed the verdicts on saved counterexamples
- * @param answers the outcomes of a litmus test's runs
- * @param points where the call of a litmus test's race can be preempted
- * @param errors a failure of QEMU that has cut the job short after it had found something
+ * @param answers the outcomes of the runs of a litmus test, which is a short hand-written program
+ * @param points the moments at which a racing call of a litmus test can be preempted
+ * @param failures the programs that have failed
+ * @param errors the message of QEMU's error, if QEMU failed after the job had found a failure of the kernel
  * @param coverage the instructions that ran on the kernel under test
- * @param branches the outcomes of the branches that the patch has changed; the branches of the base have negative
- * numbers
+ * @param branches which way the branches in the changed code went. To tell the kernels apart, the instruction numbers
+ *     of the base are negative
  */
 public record JobResult(
         List<TestedTransition> transitions,
@@ -62,42 +64,53 @@ public record JobResult(
                 new Statistics());
     }
 
-    /** The work that the job has done; see {@link SearchBudget}. */
+    /** The work that the job has done, in the steps of the {@link SearchBudget}. A step is about one system call. */
     public long steps() {
         return statistics.get(Counter.STEPS);
     }
 
-    /** How many tests of a strategy the job has run. */
+    /** How many tests of one kind the job has run. */
     public long testsRun(Strategy strategy) {
         return statistics.get(strategy.tests());
     }
 
     /**
-     * A transition that the job has made.
+     * One call that the job has tested in a given state of memory.
      *
-     * @param code the kernel code that its call ran
-     * @param key identifies the state after the call; empty unless the pages were compared
+     * @param code the kernel code that the call ran
+     * @param key a digest of the state after the call; empty unless the pages were compared
      */
     public record TestedTransition(Transition transition, Code code, String key) {}
 
     /**
-     * A state whose pages differ from those of the base, but still had the right contents after a swap-out.
+     * A state whose pages differ from those on the base. The difference has done no harm yet: the pages still had the
+     * right contents after a swap-out.
      *
-     * @param differing the properties of pages that only one of the kernels has, such as {@code -saved tags}
-     * @param ofBase the properties that any page has on the base
-     * @param key identifies the VMAs, and the pages of both kernels
-     * @param steps what it costs to reach the state
+     * @param after the state after the last call
+     * @param differing the properties of pages that only one of the kernels has. For example, {@code -saved tags} means
+     *     that only the base has saved tags
+     * @param ofBase each property that at least one page has on the base
+     * @param key a digest of the VMAs, and of the pages on both kernels
+     * @param steps the cost of reaching the state
      * @param ranPatch whether the last call ran changed code
      */
     public record PageDifference(
             State after, List<String> differing, List<String> ofBase, String key, int steps, boolean ranPatch) {}
 
-    /** A call of a random program, as the last move of a state, with the kernel code that it ran. */
+    /**
+     * One call of a random program.
+     *
+     * @param after the state after the call, which also lists the calls so far
+     * @param code the kernel code that this call ran, and that no earlier call of the program had run
+     */
     public record RandomCall(State after, Code code) {}
 
     /**
-     * A race that has passed.
+     * A race that has passed with one particular timing.
      *
+     * @param from the state before the race
+     * @param reach the part of the patch that the race ran
+     * @param code the code that the race ran in the changed functions; all code that it ran if there is no patch
      * @param points at how many instructions the first call can be interrupted
      */
     public record Schedule(State from, Race race, Reach reach, Code code, int points) {}
@@ -113,18 +126,18 @@ public record JobResult(
     }
 
     /**
-     * The verdict on a counterexample. Its failures are among those of the job.
+     * The verdict on a saved counterexample. If it has failed, its failures are in {@link JobResult#failures}.
      *
-     * @param code all kernel code that it ran; empty if there is a patch
+     * @param code all kernel code that it ran; not recorded, and so empty, if the search tests a patch
      */
     public record Replayed(String name, ReplayEnd end, String message, Code code) {}
 
     /**
      * A program that has failed on one of the kernels.
      *
-     * @param earlier the programs that ran before it
-     * @param ours the failures of the kernel under test
-     * @param theirs the failure of the base, or null if it has passed or was not asked
+     * @param earlier the programs that ran before it in the same boot
+     * @param ours the failures on the kernel under test
+     * @param theirs the failure on the base, or null if the program has passed there or did not run there
      */
     public record Failed(
             List<Program> earlier,

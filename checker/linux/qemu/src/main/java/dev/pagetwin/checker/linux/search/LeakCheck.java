@@ -15,22 +15,26 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The job that checks programs for leaks of kernel memory.
+ * Checks a batch of test programs for leaks of kernel memory.
  *
  * <ol>
- *   <li>The programs run one after the other in the same boot, each to the exit of its processes.
- *   <li>The leak counters are read once for the whole batch.
- *   <li>If a counter has grown, or the kernel crashes after the programs have ended, {@link #findCulprits} repeats them
- *       to find those that cause it.
+ *   <li>The programs run one after the other in the same boot, each until its processes have exited.
+ *   <li>The kernel's leak counters, such as the objects in each slab cache, are read once for the whole batch.
+ *   <li>If a counter has grown, or the kernel crashes after the programs have ended, {@link #findCulprits} repeats the
+ *       programs to find out which of them is to blame.
  * </ol>
  *
- * <p>A race or an injected failure depends on exact timing, which earlier programs in the same boot disturb. So it is
- * reproduced only if its program is the first of the batch.
+ * <p>A race or an injected failure depends on exact timing, and earlier programs in the same boot disturb the timing.
+ * So a program with either runs as intended only if it is the first of the batch.
  *
- * @param transitions for each program, the tested call that it was made from; empty if the programs have another origin
+ * @param transitions for each program, the {@link Transition} that it repeats: one call, tested in one state of memory.
+ *     Empty if the programs come from elsewhere
  */
 public record LeakCheck(List<Program> programs, List<Transition> transitions) implements Job {
-    /** Returns the job that checks these transitions with their read-back, or null if there are none. */
+    /**
+     * Returns a check with one program for each transition, or null if there are none. Each program builds the state,
+     * makes the call, and then reads the pages back.
+     */
     public static @Nullable LeakCheck of(List<Transition> transitions, Capabilities kernel) {
         List<Program> programs = transitions.stream()
                 .map(transition -> transition.addressSpaceAfter(kernel))
@@ -41,19 +45,25 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
 
     @Override
     public void run(Worker worker) {
-        worker.count(Counter.CHECKED_FOR_LEAKS, runAndCheck(worker, programs).size());
+        List<Outcome> outcomes = runAndCheck(worker, programs);
+        worker.count(Counter.CHECKED_FOR_LEAKS, outcomes.size());
         for (JobResult.Failed failed : worker.result().failures()) {
             int index = programs.indexOf(failed.program());
             boolean hasTransition = 0 <= index && index < transitions.size();
-            // The corpus must learn of a possible security bug, so that no report names the transition.
+            // A possible security bug must stay secret. Mark its transition, so that no report names the call.
             if (hasTransition && failed.ours().stream().anyMatch(Failure::mayBeSecurityBug)) {
                 Transition privateFailure = transitions.get(index).withResult(Transition.Result.FAILED_PRIVATELY);
-                worker.result().transitions().add(new JobResult.TestedTransition(privateFailure, Code.NONE, ""));
+                worker.result()
+                        .transitions()
+                        .add(new JobResult.TestedTransition(privateFailure, Code.NONE, /* key= */ ""));
             }
         }
     }
 
-    /** Runs programs, reports their failures and leaks, and returns their outcomes. A crash resets the kernel. */
+    /**
+     * Runs programs, reports their failures and leaks, and returns their outcomes. A crash ends the batch, and the
+     * remaining programs form a new batch on a fresh kernel.
+     */
     public static List<Outcome> runAndCheck(Worker worker, List<Program> programs) {
         Runner runner = worker.tested().runner();
         List<Outcome> outcomes = new ArrayList<>();
@@ -71,7 +81,8 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             }
             boolean endsBatch = outcome.hasCrashed() || i == programs.size() - 1;
             if (endsBatch && !batch.isEmpty()) {
-                // After a crash the counters are lost, so the batch has to run again to measure their growth.
+                // Measure how far the counters have grown ("drifted") during the batch. A crash loses the counters, so
+                // the batch then has to run again from the boot.
                 CounterReading growth = outcome.hasCrashed()
                         ? runner.leakDetector(batch).quickDriftFromBoot()
                         : runner.leakDetector(batch).quickDriftAfterFirstRound();
@@ -90,9 +101,10 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         Failure crash = growth.crash();
         List<Program> programsRun = growth.programsUntilCrash();
         if (crash != null && !programsRun.isEmpty()) {
-            // A program that had passed has crashed when repeated, since a race can end differently each time.
-            Finding finding = new Finding(
-                    programsRun.subList(0, programsRun.size() - 1), programsRun.get(programsRun.size() - 1), crash);
+            // The crash came while the programs were repeated, so the last one that ran is to blame. It can have passed
+            // at first, since a race can end differently each time.
+            int last = programsRun.size() - 1;
+            Finding finding = new Finding(programsRun.subList(0, last), programsRun.get(last), crash);
             worker.result().failures().add(new JobResult.Failed(finding));
         } else if ((crash != null || !raised.isEmpty()) && !worker.shouldStop()) {
             repeatSuspects(worker, runner, programs, raised);
@@ -100,7 +112,8 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
     }
 
     /**
-     * Repeats each suspect alone. If no suspect fails alone, all programs are repeated together. If some suspects fail,
+     * Finds the suspects, which are the programs that move one of the {@code raised} counters or crash the kernel, and
+     * repeats each suspect alone. If no suspect fails alone, all programs are repeated together. If some suspects fail,
      * the other programs are measured again without them.
      */
     private static void repeatSuspects(Worker worker, Runner runner, List<Program> programs, Set<LeakCounter> raised) {
@@ -108,12 +121,13 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         List<Program> suspects =
                 programs.size() == 1 ? List.of() : runner.leakDetector(programs).findSuspects(raised);
         for (Program suspect : suspects) {
-            if (failsAfterCalls(worker, List.of(suspect))) {
+            boolean failsAlone = repeatAndReport(worker, List.of(suspect));
+            if (failsAlone) {
                 unexplained.remove(suspect);
             }
         }
         if (unexplained.size() == programs.size()) {
-            failsAfterCalls(worker, programs);
+            repeatAndReport(worker, programs);
         } else if (!unexplained.isEmpty()) {
             findCulprits(worker, unexplained, runner.leakDetector(unexplained).quickDriftFromBoot());
         }
@@ -123,10 +137,10 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
      * Repeats programs, and reports the leaks and crashes that show after their last call. Returns whether there are
      * any.
      */
-    private static boolean failsAfterCalls(Worker worker, List<Program> programs) {
+    private static boolean repeatAndReport(Worker worker, List<Program> programs) {
         List<Program> earlier = programs.subList(0, programs.size() - 1);
-        Outcome outcome =
-                worker.tested().runner().runWithLeakCheck(earlier, programs.get(earlier.size()), Runner.LEAK_READINGS);
+        Program last = programs.get(programs.size() - 1);
+        Outcome outcome = worker.tested().runner().runWithLeakCheck(earlier, last, Runner.LEAK_READINGS);
         // A failure with call number 0 belongs to no call.
         List<Failure> failuresAfterLastCall = outcome.failures().stream()
                 .filter(failure -> failure.call() == 0)

@@ -16,14 +16,15 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One kernel, with or without the patch, as a {@link Job} uses it. The class wraps a {@link Runner}, and counts the
- * job's work in the steps of the {@link SearchBudget}. Not thread-safe.
+ * Runs test programs on one kernel in a VM, and counts the work that they cost. The class wraps a {@link Runner} for
+ * the duration of one {@link Job}, a batch of tests. Work is counted in <em>steps</em>, each about the cost of one
+ * system call. Not thread-safe.
  *
  * <p>A job usually tries many calls in one state of memory, so its programs share a <em>prefix</em> that builds the
- * state. {@link #enter} runs the prefix and saves a snapshot of the guest. {@link #resume} then runs further calls from
- * there.
+ * state. {@link #enter} runs the prefix, pauses the guest and saves a snapshot of it. {@link #resume} then runs further
+ * calls from there.
  *
- * <p>The count of work does not depend on earlier jobs, so a job costs the same on any worker.
+ * <p>The count of work does not depend on earlier jobs, so a job costs the same wherever it runs.
  */
 public final class MeteredKernel {
     /** How many units of {@link Runner#cost} make one step. */
@@ -32,19 +33,19 @@ public final class MeteredKernel {
     private final Runner runner;
     private final Consumer<Outcome> listener;
 
-    /** The runner's cost before this job began. */
+    /** The runner's own count of work when this job began. */
     private final long startCost;
 
     /** The cached results of {@link #profile}. The key is the whole program: the prefix, and then the call. */
     private final Map<Program, Profile> profiles = new HashMap<>();
 
-    /** The cost of entering and resuming prefixes, in guest instructions. Whole programs are counted by the runner. */
+    /**
+     * The work of running prefixes and the calls after them, in guest instructions. The work of whole programs, which
+     * use no snapshot, is in {@link Runner#cost} instead.
+     */
     private long instructions;
 
-    /**
-     * The prefix at which the guest has its snapshot, and whose work is counted already. Null if there is no such
-     * prefix.
-     */
+    /** The prefix after which the snapshot was saved; its work is counted already. Null if there is no snapshot. */
     private @Nullable Program enteredPrefix;
 
     /**
@@ -56,7 +57,7 @@ public final class MeteredKernel {
     /**
      * Starts counting the work of a job.
      *
-     * @param listener gets the outcome of each prefix that is entered, resumed or profiled
+     * @param listener gets the outcome of each run by {@link #enter}, {@link #resume} or {@link #profile}
      */
     public MeteredKernel(Runner runner, Consumer<Outcome> listener) {
         this.runner = runner;
@@ -83,13 +84,16 @@ public final class MeteredKernel {
         return cost / RUNNER_COST_PER_STEP;
     }
 
-    /** Runs a prefix, and saves a snapshot if it passes. Entering the same prefix again costs only a restore. */
+    /**
+     * Runs a prefix. If it passes, a snapshot is saved and the outcome {@link Outcome#isPaused is paused}. Entering the
+     * same prefix again only restores the snapshot, and is not counted as work.
+     */
     public Outcome enter(Program prefix) {
         Outcome outcome = runner.pauseAfter(/* earlier= */ null, prefix);
         boolean onlyRestored = outcome.isPaused() && Objects.equals(prefix, enteredPrefix);
         if (!onlyRestored) {
             enteredPrefix = prefix;
-            // Entering is charged as two further requests to the guest, besides the run itself.
+            // Besides the run itself, entering is charged as two more requests from the host to the guest.
             instructions += 2 * SearchBudget.REQUEST_INSTRUCTIONS;
             countAndReport(outcome);
         }
@@ -99,9 +103,9 @@ public final class MeteredKernel {
     /**
      * Runs the rest of a program that begins with the entered prefix.
      *
-     * <p>The guest keeps the prefix's setup, which is the first line of a program and holds its settings. Only one
-     * setting is taken from {@code program}: {@link Arg#UNCHECKED}, which says that the specification does not judge
-     * the results.
+     * <p>The first line of a program, its <em>setup</em>, holds the guest's settings. The guest is running already, so
+     * it keeps the setup of the prefix. Only one setting is taken from {@code program}: {@link Arg#UNCHECKED}, which
+     * says that the results are not checked against the specification.
      */
     public Outcome resume(Program prefix, Program program) {
         Program withSetupOfPrefix = new Program(prefix.setup(), program.calls());
@@ -139,9 +143,9 @@ public final class MeteredKernel {
             boolean readsCounters = !withCounterReads.equals(prefix);
             if (readsCounters) {
                 outcome = resume(prefix, withCounterReads);
-                countersBefore = Behaviour.of(
-                                withCounterReads, outcome.trace(), callNumber, /* startCounters= */ Map.of())
-                        .counters();
+                Behaviour beforeCall =
+                        Behaviour.of(withCounterReads, outcome.trace(), callNumber, /* startCounters= */ Map.of());
+                countersBefore = beforeCall.counters();
             }
         }
         // Second run: go back to the snapshot, and make the call and its observations.
@@ -153,9 +157,11 @@ public final class MeteredKernel {
     }
 
     /**
-     * Returns the calls with which a program reads the system's counters after the tested call. The tested call has the
-     * number {@code callNumber}, counted from 1. The returned calls run in its process, since that process is sure to
-     * exist before the tested call too.
+     * Returns the calls with which a program reads the system's counters after the tested call, adapted so that they
+     * can run before it. The tested call may create the process that reads the counters. So the returned calls run in
+     * the process that makes the tested call, which is sure to exist.
+     *
+     * @param callNumber the number of the tested call, counted from 1
      */
     private static List<Call> counterReads(Program program, int callNumber) {
         return program.calls().stream()
@@ -167,9 +173,9 @@ public final class MeteredKernel {
     }
 
     /**
-     * Times a call that runs without a race after a prefix, to learn where it can be interrupted.
+     * Times a call after a prefix, to learn at which moments a racing call could interrupt it. The call runs alone.
      *
-     * @param judge gets the outcome, which may be a crash
+     * @param judge gets the outcome of the run, so that it can report a failure such as a crash
      * @return null if the prefix or the call does not run to its end
      */
     public @Nullable Profile profile(Program prefix, Call call, Consumer<Outcome> judge) {
@@ -200,13 +206,15 @@ public final class MeteredKernel {
         // The duration is in instructions. An exiting process cannot report when it ended, so the whole run counts.
         long duration =
                 call.type() == CallType.EXIT ? trace.instructionsSincePause() : completion.end() - completion.start();
+        // A race cannot interrupt the call later than the largest delay, so the rest of the call is ignored.
         int reachableByDelay = (int) Math.min(duration, Arg.DELAY.max());
         return new Profile(trace.points(callNumber), reachableByDelay, trace.footprint(callNumber));
     }
 
     /**
-     * Measures the {@link InterruptLatency} of a guest with this setup. The measurement is not counted as work, so that
-     * later jobs can reuse it without changing their cost.
+     * Measures how many instructions later than requested an interrupt arrives in a guest with these settings. The
+     * result is cached by the caller. So the measurement is not counted as work: otherwise a job's cost would depend on
+     * whether an earlier job had measured already.
      */
     public int measureInterruptLatency(Call setup) {
         return InterruptLatency.measure(runner, setup);

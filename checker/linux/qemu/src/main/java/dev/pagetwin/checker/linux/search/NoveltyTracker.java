@@ -11,17 +11,27 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decides what is new about a transition, so that the {@link Corpus} keeps only the transitions that are worth varying.
- * A transition is new if its call:
+ * Decides whether a test of a kernel patch has done something new. As in a coverage-guided fuzzer, only such tests are
+ * kept, in the {@link Corpus}, and varied further. A test is a {@link Transition}: one system call, made in one state
+ * of memory. It is new if the call:
  *
  * <ul>
- *   <li>ran kernel code that no call at the same distance from the patch had run;
- *   <li>took a new path through the patch, or a known path in new circumstances (see {@link PathHistory}); or
- *   <li>was the first in which some counter or result differs from the unpatched kernel.
+ *   <li>ran new kernel code. Code is tracked separately for each {@link Distance} of a call from the patch: the call
+ *       ran changed code, only entered a changed function, or did neither;
+ *   <li>took a new path through the changed code, or a known path in new circumstances (see {@link PathHistory}); or
+ *   <li>was the first in which some <em>observable</em>, such as a counter or the call's result, differs from the
+ *       unpatched kernel.
  * </ul>
  */
 final class NoveltyTracker {
-    /** A {@link Reach#path}, with three circumstances. A known path counts as new if one of them is different. */
+    /**
+     * A path through the changed code, with three circumstances. A known path counts as new if one of them is
+     * different.
+     *
+     * @param path a hash of the path
+     * @param differsFromBase whether the unpatched kernel gave another result or left other page states
+     * @param hasNoCall whether the test only built its state of memory, and made no call of its own
+     */
     private record PathKey(int path, boolean differsFromBase, boolean hasNoCall, boolean hasInjectedFailure) {
         static PathKey of(Transition transition) {
             Reach reach = transition.reach();
@@ -37,7 +47,7 @@ final class NoveltyTracker {
     private final DifferingStates differingStates;
     private final Map<PathKey, PathHistory> historyByPath = new HashMap<>();
 
-    /** The names of the counters and results in which the kernel has differed from the unpatched kernel so far. */
+    /** The names of the observables in which the kernel has differed from the unpatched kernel so far. */
     private final Set<String> differingObservables = new HashSet<>();
 
     /** The instructions that the calls at each distance have run. */
@@ -46,10 +56,15 @@ final class NoveltyTracker {
     /** The instructions of the changed functions that calls have run. */
     private final BitSet codeInChangedFunctions = new BitSet();
 
-    /** How much budget the search had spent when a call without an injected failure last took a new path. */
+    /**
+     * How much work the search had done when a call without an injected failure last took a new path. The unit is the
+     * step, about the cost of one system call.
+     */
     private long stepsAtLastNewPath;
 
-    /** {@code differingStates} gets the state in which each counter or result first differs. */
+    /**
+     * Whenever an observable differs for the first time, the state after that call is added to {@code differingStates}.
+     */
     NoveltyTracker(Patch patch, DifferingStates differingStates) {
         this.patch = patch;
         this.differingStates = differingStates;
@@ -59,7 +74,7 @@ final class NoveltyTracker {
      * Returns the ways in which a transition is new, and remembers the transition so that a repeat is no longer new.
      *
      * @param executed the instructions that the transition's call ran
-     * @param stepsSpent how much budget the search has spent so far
+     * @param stepsSpent how much work the search has done so far
      */
     Set<Novelty> add(Transition transition, Distance distance, Code executed, long stepsSpent) {
         BitSet knownCode = codeByDistance.computeIfAbsent(distance, absent -> new BitSet());
@@ -67,6 +82,7 @@ final class NoveltyTracker {
         boolean concernsPatch =
                 transition.enteredChangedFunction() || transition.ranPatch() || transition.hasDifferences();
         if (!concernsPatch) {
+            // Outside the patch, only new code counts as a new path.
             return ranNewCode ? Set.of(Novelty.NEW_PATH) : Set.of();
         }
 
@@ -77,9 +93,12 @@ final class NoveltyTracker {
             stepsAtLastNewPath = stepsSpent;
         }
 
-        // The first difference in an observable, and new code in a changed function, are worth as much as a new path.
+        // NEW_PATH is the most valuable novelty. The first difference in an observable earns it too, and so does new
+        // code in a changed function.
         for (Behaviour.Difference difference : transition.differences()) {
-            if (differingObservables.add(difference.observable().name())) {
+            boolean differsForFirstTime =
+                    differingObservables.add(difference.observable().name());
+            if (differsForFirstTime) {
                 novelties.add(Novelty.NEW_PATH);
                 differingStates.addFirstOfObservable(transition.after());
             }

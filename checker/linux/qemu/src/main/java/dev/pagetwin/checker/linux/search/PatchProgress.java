@@ -11,8 +11,12 @@ import java.util.Map;
 import java.util.function.BinaryOperator;
 
 /**
- * Tracks how near the calls of a search have come to the patch. The {@link Corpus} feeds it, and the sources of tests
- * use its answers to concentrate on the calls that matter.
+ * Tracks how near the tested system calls have come to the code that a kernel patch changes, so that the search can
+ * concentrate on the calls that matter. The {@link Corpus} passes each test to {@link #add}. A test is a
+ * {@link Transition}: one call (a {@link Move}), made in one state of memory.
+ *
+ * <p>There are three {@link Distance}s. From near to far: the call ran a changed instruction, it only entered a changed
+ * function, or it stayed elsewhere.
  */
 final class PatchProgress {
     private final Kernels kernels;
@@ -20,7 +24,9 @@ final class PatchProgress {
     /** For each call, regardless of its process and pages, the nearest that it has come to the patch. */
     private final Map<Call, Distance> nearestDistanceByCall = new HashMap<>();
 
+    /** The changed instructions that have run in calls without an injected failure, such as a failing allocation. */
     private final BitSet changedCodeRunWithoutInjection = new BitSet();
+
     private boolean hasCallEnteredChangedFunction;
     private boolean hasRunPatchWithoutInjection;
 
@@ -31,8 +37,8 @@ final class PatchProgress {
     /** Records a transition whose call ran the instructions {@code executed}, and returns its distance. */
     Distance add(Transition transition, Code executed) {
         Distance distance = distanceOf(transition);
-        // A transition that differs from the unpatched kernel counts as AT_PATCH even if it ran no changed code. So it
-        // does not show how near its call comes to the patch.
+        // A transition that behaves differently on the unpatched kernel counts as AT_PATCH even if it ran no changed
+        // code. Its distance thus says nothing about its call, and is not recorded for the call.
         if (!transition.hasDifferences()) {
             nearestDistanceByCall.merge(
                     transition.move().callByProcessZero(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
@@ -42,10 +48,12 @@ final class PatchProgress {
             changedCodeRun.addToAndReportGrowth(changedCodeRunWithoutInjection);
         }
         hasRunPatchWithoutInjection |= transition.ranPatch() && transition.hasNoInjectedFailure();
+        // A transition may have no call of its own, and only build its state of memory.
         hasCallEnteredChangedFunction |= transition.hasCall() && distance != Distance.ELSEWHERE;
         return distance;
     }
 
+    /** Returns a transition's distance. If no changed code is known, all transitions count as AT_PATCH. */
     private Distance distanceOf(Transition transition) {
         if (transition.ranPatch() || transition.hasDifferences() || !kernels.hasChangedCode()) {
             return Distance.AT_PATCH;
@@ -67,9 +75,9 @@ final class PatchProgress {
      *
      * <ol>
      *   <li>{@code ELSEWHERE} while some changed function has not run, since any call might lead there.
-     *   <li>{@code IN_CHANGED_FUNCTION} while some changed instruction has not run in a call without an injected
-     *       failure. The instruction may handle an error or a race. A call that enters its function may then reach it
-     *       with an injected failure or a racing call.
+     *   <li>{@code IN_CHANGED_FUNCTION} while some changed instruction has never run, or has run only after an injected
+     *       failure. That instruction may handle an error or a race. So each call that enters its function is worth
+     *       repeating with an injected failure or a racing call.
      *   <li>{@code AT_PATCH} after that.
      * </ol>
      *

@@ -12,12 +12,21 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Remembers the circumstances under which one path through the patch has been taken: the types of call, their
- * arguments, the previous calls, and the values of the start states. The {@link Corpus} has one history for each path,
- * and asks it what is new about a transition.
+ * Remembers the circumstances under which tests have taken one path through the code that a kernel patch changes, and
+ * tells what is new about a further test on that path. {@link NoveltyTracker} has one history for each path.
+ *
+ * <p>A test is a {@link Transition}: one system call (a {@link Move}), made in one state of memory. Its circumstances
+ * are:
+ *
+ * <ul>
+ *   <li>the type of the call, its arguments, and the type of the call before it;
+ *   <li>the <em>values</em> that describe the memory at the start of the test, such as {@code folio=pmd};
+ *   <li>the <em>context</em>: a hash of all instructions that the call ran in the changed functions, including the
+ *       unchanged instructions.
+ * </ul>
  */
 final class PathHistory {
-    /** The contexts and the values of start states that a set of transitions has had. See {@link Reach#context}. */
+    /** The contexts and values that a set of transitions has had. */
     private static final class Seen {
         final Set<Integer> contexts = new HashSet<>();
         final Set<Dimension.Value> values = new HashSet<>();
@@ -25,11 +34,13 @@ final class PathHistory {
 
     private final Seen byAnyCall = new Seen();
     private final Map<CallType, Seen> byCallType = new HashMap<>();
+    /** The calls so far with their arguments, apart from the process and the pages. */
     private final Set<Call> arguments = new HashSet<>();
+
     private final Set<CallType> previousCalls = new HashSet<>();
 
-    /** The least {@link Transition#complexity} so far. */
-    private int smallestSize = Integer.MAX_VALUE;
+    /** The {@link Transition#complexity} of the simplest state of memory in which this path has been taken. */
+    private int leastComplexity = Integer.MAX_VALUE;
 
     /** Records a transition, and returns all that is new about it. */
     Set<Novelty> add(Transition transition) {
@@ -37,20 +48,24 @@ final class PathHistory {
         int context = transition.reach().context();
         List<Dimension.Value> values = transition.from().start().values();
         Set<Novelty> found = EnumSet.noneOf(Novelty.class);
-        if (byCallType.isEmpty()) {
+        boolean isFirstOnPath = byCallType.isEmpty();
+        if (isFirstOnPath) {
             found.add(Novelty.NEW_PATH);
         }
-        if (!byCallType.containsKey(move.type()) || transition.complexity() < smallestSize) {
+        // Taking the path from a simpler state is worth as much as taking it with a new type of call.
+        if (!byCallType.containsKey(move.type()) || transition.complexity() < leastComplexity) {
             found.add(Novelty.NEW_CALL);
         }
-        smallestSize = Math.min(smallestSize, transition.complexity());
-        if (byAnyCall.contexts.add(context)) {
+        leastComplexity = Math.min(leastComplexity, transition.complexity());
+        boolean newContext = byAnyCall.contexts.add(context);
+        if (newContext) {
             found.add(Novelty.NEW_CONTEXT);
         }
 
-        // The number of the failing allocation is no new argument.
-        boolean newArguments =
-                arguments.add(move.hasInjectedFailure() ? Call.of(move.type()) : move.callByProcessZero());
+        // A call with an injected failure is recorded without arguments. One argument says which allocation fails, and
+        // each value of it would otherwise count as new.
+        Call recordedCall = move.hasInjectedFailure() ? Call.of(move.type()) : move.callByProcessZero();
+        boolean newArguments = arguments.add(recordedCall);
         boolean newPreviousCall = previousCalls.add(transition.from().lastMove().type());
         boolean newValue = byAnyCall.values.addAll(values);
         if (newArguments || newPreviousCall || newValue) {

@@ -24,31 +24,39 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The moments at which it is worth preempting one call, for the sweep of a litmus test's race. A moment is a value of
- * {@link Arg#DELAY}: a number of instructions from the start of the call.
+ * The moments at which it is worth preempting one system call, in order to test a race with another call. Each moment
+ * is given as a <em>delay</em> ({@link Arg#DELAY}): the number of instructions from the start of the call until an
+ * interrupt is requested. The promising moments are when the call accesses shared kernel memory or drops a lock.
  *
- * <p>The call runs alone twice. The <em>real</em> run, on the test's own guest, gives the call's length and its
- * unlocks. The <em>recorded</em> run, on a guest with one CPU, gives its accesses to shared kernel memory. The times of
- * the accesses are then converted to those of the real run.
+ * <p>To find them, the call is run twice without a race:
  *
- * @param accesses for each delay, the instructions that access shared kernel memory then. On one CPU, all accesses of
- *     an atomic section have the same delay
- * @param unlocks the delays at which the call drops a lock or runs changed code; empty if the guest has one CPU and
- * {@code complete} is true, since the accesses then suffice
+ * <ol>
+ *   <li>The <em>real</em> run uses the same VM as the test. It gives the call's length and the times of its unlocks.
+ *   <li>The <em>recorded</em> run uses a VM with one CPU that records the accesses to shared kernel memory. Its timing
+ *       differs a little, so the times of the accesses are converted to those of the real run.
+ * </ol>
+ *
+ * @param accesses for each delay, the instructions that access shared kernel memory at that moment. On one CPU, all
+ *     accesses of an atomic section have the same delay
+ * @param unlocks the delays at which the call drops a lock or runs code that the patch changes. Empty if the guest has
+ *     one CPU and {@code complete} is true, since the accesses then suffice
  * @param end a delay by which the call has returned
- * @param complete whether no access is missing
+ * @param complete whether {@code accesses} has all accesses of the call
  */
 public record PreemptionPoints(
         NavigableMap<Integer, List<Integer>> accesses, List<Integer> unlocks, int end, boolean complete) {
     /**
-     * Finds the points of the call at {@code index}, counted from 0. Returns null if the call does not return when run
-     * alone.
+     * Finds the moments for the call at {@code index}, counted from 0. Returns null if the call does not return when
+     * run alone.
      *
      * @throws GuestException if QEMU fails
      * @throws Runner.Crash if the kernel crashes with no program running
      */
     public static @Nullable PreemptionPoints of(Runner runner, Program program, int index) {
         Call setup = program.setup();
+        // has() means that a setting is not at its default, which here is one CPU.
+        boolean twoCpus = setup.has(Arg.CPUS);
+        // The call must run to its end, so it gets no SIGKILL.
         Call call = program.calls().get(index).with(Arg.KILL, 0);
         List<Call> earlier = program.calls().subList(0, index);
         MeteredKernel kernel = new MeteredKernel(runner, unused -> {});
@@ -57,17 +65,17 @@ public record PreemptionPoints(
             return null;
         }
         int latency = kernel.measureInterruptLatency(Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP)));
-        // An interrupt arrives later than its delay, so the latency is subtracted.
+        // An interrupt arrives "latency" instructions after it is requested, so it must be requested that much earlier.
         IntUnaryOperator toDelay = time -> Math.max(0, Math.min(Arg.DELAY.max(), time - latency));
-        Profile recorded = Objects.requireNonNullElse(
-                profileWithAccesses(runner.image(), new Program(setup.with(Arg.CPUS, 1), earlier), call), real);
-        NavigableMap<Integer, List<Integer>> accesses =
-                accesses(recorded, real, toDelay, /* twoCpus= */ setup.has(Arg.CPUS));
-        // The footprint is the list of recorded accesses. If the call is a load or store that does not enter the
-        // kernel, there is nothing to record, so nothing is missing.
+        Program prefixOnOneCpu = new Program(setup.with(Arg.CPUS, 1), earlier);
+        // If no recorded run is possible, the real run stands in for it.
+        Profile recorded = Objects.requireNonNullElse(profileWithAccesses(runner.image(), prefixOnOneCpu, call), real);
+        NavigableMap<Integer, List<Integer>> accesses = accesses(recorded, real, toDelay, twoCpus);
+        // The footprint is the list of recorded accesses, and real.points() lists the unlocks. A load or store that
+        // does not enter the kernel has neither, so nothing is missing for it.
         boolean complete = recorded.footprint().complete()
                 || (call.type().isMemoryAccess() && real.points().isEmpty());
-        boolean accessesSuffice = complete && !setup.has(Arg.CPUS);
+        boolean accessesSuffice = complete && !twoCpus;
         List<Integer> unlocks = accessesSuffice
                 ? List.of()
                 : real.points().stream()
@@ -84,14 +92,15 @@ public record PreemptionPoints(
     private static NavigableMap<Integer, List<Integer>> accesses(
             Profile recorded, Profile real, IntUnaryOperator toDelay, boolean twoCpus) {
         NavigableMap<Integer, Integer> drift = driftByTime(recorded, real);
-        Map<Integer, Integer> sectionStarts = new HashMap<>();
+        Map<Integer, Integer> delayBySection = new HashMap<>();
         NavigableMap<Integer, List<Integer>> accesses = new TreeMap<>();
-        for (Footprint.Touch touch : recorded.footprint().touches()) {
-            Map.Entry<Integer, Integer> shift = drift.floorEntry(touch.time());
-            if (shift != null) {
-                int exact = toDelay.applyAsInt(touch.time() + shift.getValue());
-                int delay = twoCpus ? exact : sectionStarts.computeIfAbsent(touch.section(), absent -> exact);
-                accesses.computeIfAbsent(delay, absent -> new ArrayList<>()).add(touch.instruction());
+        for (Footprint.Touch access : recorded.footprint().touches()) {
+            // This is null if the time of the access is unknown, which is recorded as -1.
+            Map.Entry<Integer, Integer> latestDrift = drift.floorEntry(access.time());
+            if (latestDrift != null) {
+                int exact = toDelay.applyAsInt(access.time() + latestDrift.getValue());
+                int delay = twoCpus ? exact : delayBySection.computeIfAbsent(access.section(), absent -> exact);
+                accesses.computeIfAbsent(delay, absent -> new ArrayList<>()).add(access.instruction());
             }
         }
         return accesses;
@@ -112,8 +121,10 @@ public record PreemptionPoints(
      * Measures the drift: by how many instructions the real run lags behind the recorded run. Each key is a time of the
      * recorded run, and its value holds until the next key.
      *
-     * <p>The drift is measured at the points, such as unlocks, that both runs have. The n-th point with some context in
-     * one run is matched with the n-th point with that context in the other run.
+     * <p>The drift is measured at the points, such as unlocks, that both runs have. A point's <em>context</em> is a
+     * hash of the kernel stack. The n-th point with some context in one run is matched with the n-th point with that
+     * context in the other run. For example, an unlock at time 500 of the recorded run and 530 of the real run gives
+     * the entry {@code 500=30}.
      */
     private static NavigableMap<Integer, Integer> driftByTime(Profile recorded, Profile real) {
         Map<Integer, Deque<Integer>> realTimesByContext = new HashMap<>();
@@ -123,11 +134,11 @@ public record PreemptionPoints(
                         .add(point.delay()));
         NavigableMap<Integer, Integer> drift = new TreeMap<>(Map.of(0, 0));
         for (Trace.Point point : recorded.points()) {
-            Integer time = realTimesByContext
+            Integer realTime = realTimesByContext
                     .getOrDefault(point.context(), new ArrayDeque<>())
                     .poll();
-            if (time != null) {
-                drift.put(point.delay(), time - point.delay());
+            if (realTime != null) {
+                drift.put(point.delay(), realTime - point.delay());
             }
         }
         return drift;

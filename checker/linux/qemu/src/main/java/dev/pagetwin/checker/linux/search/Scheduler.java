@@ -10,27 +10,31 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The main loop of a search. It asks the {@link Source}s, which generate tests, for jobs, and has an {@link Engine} run
- * the jobs. It passes each result to the job's source, to a {@link Listener}, and to the {@link Corpus}, which holds
- * what the search has learnt.
+ * The main loop of a search for kernel bugs. It asks the {@link Source}s, which generate tests, for <em>jobs</em>,
+ * which are batches of tests. An {@link Engine} runs the jobs. Each result goes to the job's source, to a {@link
+ * Listener}, and to the {@link Corpus}, which holds what the search has learnt.
  *
- * <p>Work is counted in <em>steps</em>; a step is about the cost of one system call. Each source has a weight, and the
- * next job comes from the source that has spent the fewest steps for its weight.
+ * <p>Work is counted in <em>steps</em>; a step is about the cost of one system call. There are two kinds of source:
  *
- * <p>Most sources {@link Source#steersSearch steer the search}: their results go into the corpus at once, and so
- * influence the later jobs. The other sources run on the side. Each has one job at a time, its steps do not count
- * against the budget, and the corpus gets its results only when the search has ended.
+ * <ul>
+ *   <li>Most are <em>steering sources</em>: their results go into the corpus at once, and so influence the later jobs.
+ *       Each has a weight, and the next job comes from the source that has spent the fewest steps for its weight.
+ *   <li>A <em>side source</em> has no influence on the others. It has one job at a time, its steps do not count against
+ *       the budget, and the corpus gets its results only when the search has ended.
+ * </ul>
  *
  * <p>Results are taken in the order of submission, and the number of jobs planned ahead depends only on the steps
  * spent. So the same jobs run on any engine, with any number of threads.
  */
 public final class Scheduler {
-    /** How many jobs {@link #runAll} plans ahead. */
+    /** How many jobs {@link #runAll} submits before it waits for a result. */
     private static final int JOBS_AHEAD = 16;
 
     /** Watches a search. The search ends when {@link #shouldStop} returns true. */
     public interface Listener extends Stop {
-        /** Takes the result of a job, and returns the steps that judging its failures has cost. */
+        /**
+         * Takes the result of a job, and examines the failures in it. Returns the steps that this examination has cost.
+         */
         long take(Strategy strategy, JobResult result);
 
         void progress(long spent, long budget);
@@ -42,34 +46,37 @@ public final class Scheduler {
     }
 
     /**
-     * A source with its weight. The steering sources divide the steps in proportion to their weights, and the steps
-     * that one of them does not use go to the others. For any other source, the weight is a percentage: the source may
-     * spend that share of the steps that the steering sources have spent.
+     * A source with its share of the work.
      *
-     * <p>The {@code strategy} is the name under which the report lists the source's work.
+     * @param strategy the kind of test, under which the report lists the source's work
+     * @param weight for a steering source, a relative weight: these sources divide the steps in proportion to their
+     *     weights, and get more if one of them has no job. For a side source, a percentage: with 10, the source may
+     *     spend a tenth of the steps that the steering sources have spent
      */
     public record Share(Strategy strategy, int weight, Source source) {}
 
     /**
-     * The statistics of one strategy.
+     * The statistics of one kind of test, as a row of the report.
      *
-     * @param run the number of tests, in {@link Strategy#unit}
+     * @param run the number of tests that were run
      * @param possible how many tests there are in all, or 0 if that is unknown
      * @param cost in steps
-     * @param leftOut the numbers of tests that were not run, by a description of those tests
+     * @param leftOut for each description of tests that were not run, the number of those tests
      */
     public record Row(Strategy strategy, long run, long possible, long cost, Map<String, Long> leftOut) {}
 
     private record Running(SourceAccount account, Job job) {}
 
     private final Corpus corpus;
+    /** For each source, the work that it has done so far. */
     private final List<SourceAccount> accounts;
+    /** The submitted jobs whose results have not been taken, oldest first. */
     private final Deque<Running> running = new ArrayDeque<>();
 
-    /** The results of sources that do not steer the search. The corpus gets them once the search has ended. */
+    /** The corpus gets these results once the search has ended. */
     private final List<JobResult> resultsOfSideSources = new ArrayList<>();
 
-    /** The steps spent by the sources that steer the search. */
+    /** The steps that the steering sources have spent. */
     private long steeringSteps;
 
     public Scheduler(Corpus corpus, List<Share> shares) {
@@ -112,8 +119,8 @@ public final class Scheduler {
     }
 
     /**
-     * Submits jobs. First, each source that runs on the side gets a job, if it has no running job and has not exceeded
-     * its percentage. Then the steering sources get as many jobs as may run at a time.
+     * Submits jobs. First, each side source may submit a job, if it has none running and has not exceeded its
+     * percentage. Then the steering sources submit as many jobs as may run at a time.
      */
     private void submitJobs(long limit, Engine engine) {
         // Near the end of the budget, fewer jobs are planned ahead, so that little work is submitted and never used.
@@ -134,7 +141,7 @@ public final class Scheduler {
         }
     }
 
-    /** Counts the running jobs of the sources that steer the search. */
+    /** Counts the running jobs of the steering sources. */
     private int steeringJobs() {
         return accounts.stream()
                 .filter(SourceAccount::steersSearch)
@@ -143,8 +150,8 @@ public final class Scheduler {
     }
 
     /**
-     * Submits a job of the steering source with the lowest {@link SourceAccount#load}. A source without a job is passed
-     * over. Returns false if no steering source has a job.
+     * Submits a job of the steering source that has spent the fewest steps for its weight. A source without a job is
+     * passed over. Returns false if no steering source has a job.
      */
     private boolean submitLeastServed(Engine engine) {
         List<SourceAccount> byLoad = new ArrayList<>(accounts);

@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The work that the {@link Scheduler} has done for one {@link Source}, which decides when that source gets its next
- * job.
+ * Counts the work of one test generator, a {@link Source}. The {@link Scheduler} uses the count to decide which source
+ * may submit the next <em>job</em>, a batch of tests. Each source has a weight, which sets its share of the work. Work
+ * is counted in <em>steps</em>, each about the cost of one system call.
  */
 final class SourceAccount {
     private static final int PERCENT = 100;
@@ -24,10 +25,12 @@ final class SourceAccount {
         return share.source();
     }
 
+    /** The kind of test under which the report lists this source's work. */
     Strategy strategy() {
         return share.strategy();
     }
 
+    /** Whether the source's results influence which tests the other sources generate. */
     boolean steersSearch() {
         return share.source().steersSearch();
     }
@@ -47,19 +50,22 @@ final class SourceAccount {
     }
 
     /**
-     * The steps that the source will have spent per unit of weight if it gets one more job. The running jobs and that
-     * further job are counted at the nominal cost of a job.
+     * The steps that the source will have spent per unit of weight if it gets one more job. The cost of the running
+     * jobs and of that further job is not yet known, so each is counted as {@link SearchBudget#STEPS_PER_JOB}.
      */
     double load() {
         return (spentSteps + (runningJobs + 1.0) * SearchBudget.STEPS_PER_JOB) / share.weight();
     }
 
-    /** Whether the source has spent at most as many percent of {@code steps} as its weight says. */
+    /**
+     * Whether the source has stayed within its share of {@code steps}, with the weight read as a percentage. A weight
+     * of 10 allows a tenth of them. This limit is for the sources that do not steer the search.
+     */
     boolean isWithinPercentageOf(long steps) {
         return spentSteps * PERCENT <= steps * share.weight();
     }
 
-    /** Sums the statistics of those accounts that belong to a strategy. */
+    /** Sums the statistics of the accounts that belong to a strategy, and returns them as a row of the report. */
     static Scheduler.Row summarize(Strategy strategy, List<SourceAccount> accounts) {
         long testsRun = 0;
         long possibleTests = 0;

@@ -13,7 +13,13 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Counts what a run did, so that a PASS can say what was tested. Counters that are 0 are not stored. */
+/**
+ * Counts what the tests of a real kernel have done, so that the report of a PASS can say what was tested.
+ *
+ * <p>A {@link Counter} is a single number. A {@link CounterGroup} has one number for each of its named
+ * <em>members</em>: the group {@code CALL}, for example, has the member {@code "mmap"}. Numbers that are 0 are not
+ * stored.
+ */
 public final class Statistics {
     private final SortedMap<Counter, Long> counters = new TreeMap<>();
     private final SortedMap<CounterGroup, SortedMap<String, Long>> groups = new TreeMap<>();
@@ -64,20 +70,24 @@ public final class Statistics {
     }
 
     /**
-     * Counts the checks of TLB rules, tag rules and invariants that were made in a program. Also counts its detours;
-     * see {@link #addDetours}.
+     * Counts the checks of invariants, TLB rules and tag rules that were made during one run of a test program. Also
+     * counts the calls that were not plain system calls; see {@link #addDetours}.
      */
     public void addChecks(Outcome outcome) {
         outcome.monitoring()
                 .invariants()
                 .checkCounts()
                 .forEach((name, count) -> add(CounterGroup.INVARIANT, name, count));
+        // How often the kernel's data structures were read after a call, and how often a busy kernel thread prevented
+        // it.
         add(Counter.STATES, outcome.trace().states().size());
         add(Counter.BUSY_STATES, outcome.trace().skippedStateCount());
         MmuTrace mmu = outcome.trace().mmu();
         if (!mmu.events().isEmpty()) {
+            // Count the program under the break-before-make level that its CPU reports.
             add(CounterGroup.BBM_LEVEL, String.valueOf(mmu.bbmLevel()), 1);
         }
+        // How often each TLB or tag rule was checked, and how often each permitted exception to the rules was used.
         MmuChecks checks = outcome.monitoring().rules();
         for (MmuRule rule : MmuRule.values()) {
             add(CounterGroup.MONITOR, rule.title(), checks.reached(rule));
@@ -88,8 +98,9 @@ public final class Statistics {
         addDetours(outcome.program().calls(), outcome.trace());
     }
 
-    /** Counts the detours: calls for which the executor in the guest did something other than one plain system call. */
+    /** Counts the <em>detours</em>: calls of the program that the guest did not carry out as one plain system call. */
     private void addDetours(List<Call> calls, Trace trace) {
+        // Calls are numbered from 1. Number 0 is the program's setup, which is not counted.
         for (int number = Math.max(1, trace.firstCall()); number <= calls.size(); number++) {
             Trace.Completion completion = trace.completion(number);
             String note = completion == null
@@ -101,7 +112,11 @@ public final class Statistics {
         }
     }
 
-    /** Counts a random program, its calls that the specification has judged, and the successful calls by type. */
+    /**
+     * Counts a randomly generated program, and those of its calls whose results were checked against the specification.
+     * The successful ones among these calls are also counted by type. If the program ended early, the reason is
+     * counted.
+     */
     public void addRandomProgram(Outcome outcome) {
         add(Counter.RANDOM_PROGRAMS, 1);
         add(Counter.CALLS, outcome.judgedCalls());
@@ -117,7 +132,7 @@ public final class Statistics {
         }
     }
 
-    /** Counts a leak check and the events during its programs. */
+    /** Counts one check for leaks of kernel memory, and the vmstat events that its programs have caused. */
     void addLeakCheck(Usage growth) {
         add(Counter.LEAK_CHECKS, 1);
         growth.vmstat().forEach((event, count) -> add(CounterGroup.VMSTAT, event, count));

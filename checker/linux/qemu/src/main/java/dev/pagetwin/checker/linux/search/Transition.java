@@ -13,14 +13,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One tested call: the state of memory in which it was made, the call, and its result. This is the basic test of the
- * directed search. Jobs make transitions, and the {@link Corpus} collects them.
+ * One tested system call: the state of memory in which it was made, the call, and its result. This is the basic test
+ * with which the search examines a kernel patch. The {@link Corpus} collects all transitions.
  *
- * @param from the state before the call
+ * @param from the state before the call: a <em>start state</em>, such as a swapped-out shared folio, followed by any
+ *     earlier calls
  * @param move the call, with its pages given relative to the folio under test
- * @param program the calls that reach the state, and then this one
+ * @param program the calls that build the state, and then the tested call
  * @param reach the part of the patch that the call ran
- * @param steps the cost of that program, in steps of the {@link SearchBudget}
+ * @param steps the cost of that program, in steps of the {@link SearchBudget}. A step is about one system call
  * @param pages the states of the pages after the call; empty if they were not observed
  * @param differences how the behaviour differs from that of the kernel without the patch, including differences that
  *     depend on timing
@@ -36,8 +37,8 @@ public record Transition(
         List<Behaviour.Difference> differences) {
 
     /**
-     * How far a transition was tested. The order matters: if a transition is made twice, the corpus keeps the result
-     * that is declared later here.
+     * The verdict on a transition. The constants are ordered by significance: if a transition is tested twice, the
+     * later constant is kept.
      */
     public enum Result {
         /** The call did not run the patch, so its effect was not checked. */
@@ -45,7 +46,7 @@ public record Transition(
         PASSED,
         /** The program ended early for a reason that the specification allows. */
         ABANDONED,
-        /** The program has passed on both kernels, and all observables were compared. */
+        /** The program has passed with and without the patch, and all that a process can observe was compared. */
         COMPARED,
         FAILED,
         /** The failure may be a security bug, so no report may name the call. */
@@ -56,12 +57,18 @@ public record Transition(
         return program.calls().get(program.calls().size() - 1);
     }
 
-    /** How complex the state is: 1 for each non-default value of its start state, and 2 for each earlier call. */
+    /**
+     * How complex the state before the call is. Each earlier call counts 2. Each setting of the start state that is not
+     * at its default, such as {@code folio=pmd}, counts 1.
+     */
     public int complexity() {
         return from.start().nonDefaultValues().size() + 2 * from.moveCount();
     }
 
-    /** Whether the transition only builds its state and reads the pages back, with no call between the two. */
+    /**
+     * Whether this is the special transition that tests no call. It only builds its state, and then reads the pages
+     * back to check their contents.
+     */
     public boolean hasNoCall() {
         return move.equals(Move.NO_CALL);
     }
@@ -95,7 +102,7 @@ public record Transition(
         return Optional.ofNullable(AddressSpace.of(kernel, from.then(move))).orElseThrow();
     }
 
-    /** Returns a copy with another result, and without observations. */
+    /** Returns a copy with another result, and with empty {@link #pages} and {@link #differences}. */
     public Transition withResult(Result other) {
         return new Transition(from, move, program, reach, steps, other, List.of(), List.of());
     }
@@ -109,7 +116,7 @@ public record Transition(
         return new Transition(from, move, program, checkedReach, steps, checkedResult, observedPages, foundDifferences);
     }
 
-    /** Whether a full comparison has found differences from the kernel without the patch. */
+    /** Whether the call was compared with the kernel without the patch, and behaved differently there. */
     public boolean hasDifferences() {
         return !differences.isEmpty();
     }
@@ -120,17 +127,19 @@ public record Transition(
 
     /** Whether the call ran a changed instruction. */
     public boolean ranPatch() {
+        // path() is a hash of the changed code that ran.
         return reach.path() != Reach.NONE.path();
     }
 
     /** Whether the call ran any instruction of a function that the patch changes. */
     public boolean enteredChangedFunction() {
+        // context() is a hash of all code that ran in the changed functions.
         return reach.context() != Reach.NONE.context();
     }
 
     /**
      * Whether the patched kernel can be compared with the unpatched one after these calls. An injected failure rules
-     * that out, and so does a call that is marked as not compared.
+     * that out. So does a call that picks other pages in each boot, which has the flag {@code NOT_COMPARED}.
      */
     public static boolean allowComparingKernels(List<Move> moves) {
         return moves.stream().noneMatch(move -> move.hasInjectedFailure() || move.has(CallRow.Flag.NOT_COMPARED));

@@ -12,21 +12,27 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Stores the transitions of a {@link Corpus} for the report, and hides those that could disclose a security bug. Such a
- * bug gives the result {@link Result#FAILED_PRIVATELY}, and no report may name the calls that lead to it.
+ * Stores the tests of a kernel search for the report, and marks those that could disclose a security bug. A test is a
+ * {@link Transition}: one system call (a {@link Move}), made in one state of memory. A {@link State} is described by
+ * the list of calls that lead to it.
+ *
+ * <p>A possible security bug is a <em>private failure</em>, with the result {@link Result#FAILED_PRIVATELY}. No report
+ * may name the calls that lead to it.
  */
 final class TransitionLog {
-    /** Once this many transitions are kept, a further one is kept only if it fails or differs from the base. */
+    /**
+     * Once this many transitions are kept, a further one is kept only if it fails or differs from the unpatched kernel.
+     */
     private static final int MAX_KEPT_TRANSITIONS = 300_000;
 
-    /** The key is the state before the call, extended by the call. */
+    /** The key is the state before the call, with the call appended to its list of calls. */
     private final Map<State, Transition> transitions = new LinkedHashMap<>();
 
     /** The states after the transitions that have failed privately. */
     private final Set<State> failedPrivately = new HashSet<>();
 
     /**
-     * Stores a transition. If the same move was made in the same state before, the transition with the more significant
+     * Stores a transition. If the same call was made in the same state before, the transition with the more significant
      * result is kept. {@link Result} is ordered by significance, so a failure replaces a pass.
      */
     void add(Transition transition) {
@@ -42,14 +48,14 @@ final class TransitionLog {
         return later.result().compareTo(earlier.result()) > 0 ? later : earlier;
     }
 
-    /** Whether a move has been made in a state. */
+    /** Whether a call has been tested in a state. */
     boolean contains(State from, Move move) {
         return transitions.containsKey(from.then(move));
     }
 
     /**
-     * All kept transitions, shortest first. A transition that follows a private failure is marked as a private failure
-     * too.
+     * All kept transitions, with the shortest program first. If an earlier call of a transition's program has had a
+     * private failure, the transition is marked as a private failure too.
      */
     List<Transition> transitions() {
         return transitions.values().stream()
@@ -61,7 +67,7 @@ final class TransitionLog {
     }
 
     /**
-     * Counts the transitions that differ from the base, but must not be shown because they follow a private failure.
+     * Counts the transitions that differ from the unpatched kernel, but must not be shown because of a private failure.
      */
     long countPrivateDifferences() {
         return transitions.values().stream()
@@ -70,8 +76,8 @@ final class TransitionLog {
     }
 
     /**
-     * Whether a state must not be named in a report, because one of the moves that lead to it has had a private
-     * failure.
+     * Whether a state must not be named in a report, because a private failure has occurred on the way to it. For a
+     * state with the calls A and B, this checks the state before A, the state after A, and the state after B.
      */
     boolean isPrivate(State state) {
         return IntStream.rangeClosed(0, state.moveCount())

@@ -20,12 +20,15 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs {@link Job}s, one at a time, on one thread of an {@link Engine}. A job gets all that it needs from its worker:
+ * Runs {@link Job}s, which are batches of kernel tests, one at a time. Each thread of an {@link Engine} has its own
+ * worker. A job gets all that it needs from its worker:
  *
  * <ul>
- *   <li>{@link #tested} and {@link #base} run programs on the kernel under test and on the kernel without the patch.
+ *   <li>{@link #tested} runs programs on the kernel under test. {@link #base} runs them on the <em>base</em>, the
+ *       kernel without the patch.
  *   <li>{@link #reportFailures}, {@link #checkForRegression} and {@link #count} add to the job's {@link #result}.
- *   <li>{@link #hasSpentOrMustStop} tells the job when it has used its part of the {@link SearchBudget}.
+ *   <li>{@link #hasSpentOrMustStop} tells the job when it has done enough work. Work is counted in <em>steps</em>, each
+ *       about the cost of one system call.
  * </ul>
  *
  * <p>A worker holds VMs only during a job. Variables named {@code ours} belong to the kernel under test, and those
@@ -99,22 +102,23 @@ public final class Worker implements Stop {
     /** Adds to the result what the runner of the kernel under test has collected during the job, and the job's cost. */
     private void addTotalsOfJob(Runner ours) {
         result.coverage().or(ours.coverage());
-        // Count the rules that did not fail the program, but that ask for a review by a person.
+        // Some rules are too weak to fail a program: a violation only asks a person to review it. Count those
+        // violations.
         ours.rulesForReview().forEach(rule -> result.statistics().add(CounterGroup.REVIEW, rule, 1));
-        // Count the errors that the executor, the test program in the guest, has had between two programs.
+        // Count the errors between two test programs. They come from the executor, which makes the calls in the guest.
         ours.errorsBetweenPrograms().forEach(error -> count(CounterGroup.EXECUTOR_ERROR, error.toString(), 1));
         count(Counter.STEPS, SearchBudget.JOB_OVERHEAD + steps());
     }
 
-    /** Counts the checks that were made in a run, and records which way the changed branches went. */
+    /** Counts the checks that were made in a run, and records which way the branches in the patched code went. */
     private void addChecksAndBranches(Outcome outcome) {
         result.statistics().addChecks(outcome);
         result.branches().addAll(outcome.trace().branches());
     }
 
     /**
-     * Adds the branches of the base, and keeps them apart from the branches of the patched kernel: instruction n of the
-     * base gets the negative number ~n.
+     * Records which way the branches went in the code of the base that the patch replaces. The branches of both kernels
+     * share one set, so instruction n of the base gets the negative number ~n.
      */
     private void addBaseBranches(Outcome outcome) {
         outcome.trace()
@@ -149,10 +153,11 @@ public final class Worker implements Stop {
     }
 
     /**
-     * Returns how many instructions later than requested the interrupt of a race arrives on the kernel under test. It
-     * is measured once for each number of CPUs; see {@link MeteredKernel#measureInterruptLatency}.
+     * Returns how many instructions later than requested an interrupt arrives on the kernel under test. A test of a
+     * race uses such an interrupt to preempt a call. The latency is measured once for each number of CPUs.
      */
     public int interruptLatency(int cpus) {
+        // A program's setup holds the settings of its guest.
         Call setup = Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
         return latencyByCpuCount.computeIfAbsent(
                 cpus, unused -> tested.measureInterruptLatency(Race.onCpus(setup, cpus)));
@@ -192,13 +197,13 @@ public final class Worker implements Stop {
         Failure baseFailure = theirs == null ? null : theirs.failure();
         if (ours.failure() != null || baseFailure != null) {
             Finding findingOnBase =
-                    theirs == null || baseFailure == null ? null : new Finding(theirs.program(), baseFailure);
+                    theirs != null && baseFailure != null ? new Finding(theirs.program(), baseFailure) : null;
             result.failures()
                     .add(new JobResult.Failed(List.copyOf(earlier), ours.program(), ours.failures(), findingOnBase));
         }
     }
 
-    /** Runs a whole program on the kernel under test, and counts its checks. */
+    /** Runs a program from its start on the kernel under test, and counts the checks that were made in it. */
     public Outcome runWhole(Program program) {
         Outcome outcome = tested.runner().run(program);
         result.statistics().addChecks(outcome);

@@ -7,7 +7,6 @@ import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.search.Patch;
 import java.io.IOException;
-import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,18 +15,19 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes the kernels of a search and its patch. The description can be sent to the workers of a cluster, and its
- * {@link #digest} names the directory of saved results.
+ * Describes what a search for kernel bugs runs on: the kernels, and the patch that it tests. The description can be
+ * sent to the machines of a cluster. Its {@link #digest} names the directory in which the search saves its results.
  *
  * @param vm the VM of the kernel under test
- * @param base the kernel without the patch under test, or null
+ * @param base the VM of the kernel without the patch, or null if there is no such kernel to compare with
  * @param kernel the features of the kernel under test
+ * @param patch the instructions that the patch changes
  */
 public record Campaign(VmConfig vm, @Nullable VmConfig base, Capabilities kernel, Patch patch) {
-    /** Identifies this build of pagetwin. Another may plan, observe or judge otherwise. */
+    /** Identifies this build of pagetwin. Another build may test differently, so it must not reuse saved results. */
     private static final String VERSION = version();
 
-    /** A digest of all that the result of a job depends on. */
+    /** A digest of everything that can affect the result of a test, apart from the test itself. */
     String digest() {
         VmConfig unpatched = base;
         return Digest.of(
@@ -57,8 +57,10 @@ public record Campaign(VmConfig vm, @Nullable VmConfig base, Capabilities kernel
     private static String version() {
         try {
             CodeSource code = Campaign.class.getProtectionDomain().getCodeSource();
-            Path jar = Path.of(
-                    code == null ? URI.create("file:/") : code.getLocation().toURI());
+            if (code == null) {
+                return "";
+            }
+            Path jar = Path.of(code.getLocation().toURI());
             return Files.isRegularFile(jar) ? Digest.of(bytes(jar)) : "";
         } catch (URISyntaxException e) {
             throw new IllegalStateException(e);

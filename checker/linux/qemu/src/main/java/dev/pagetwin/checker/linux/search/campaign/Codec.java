@@ -31,8 +31,9 @@ import java.util.StringJoiner;
 import java.util.function.Function;
 
 /**
- * Converts the records of a search, such as jobs and their results, to one line of JSON and back. That is how they are
- * saved to disk and sent to a cluster. Types that have a text form, such as programs and states, become JSON strings.
+ * Converts the Java records of a kernel search to one line of JSON and back, so that they can be saved to disk and sent
+ * to a cluster. Examples are {@link Job}s, which are batches of tests, and their results. Types that have a text form,
+ * such as test programs, become JSON strings.
  */
 final class Codec {
     private static final RecordFormat FORMAT = new RecordFormat(new GsonBuilder()
@@ -44,12 +45,10 @@ final class Codec {
             .registerTypeAdapter(StartState.class, asText(StartState::toString, StartState::parse))
             .registerTypeAdapter(State.class, asText(State::toString, State::parse))
             .registerTypeAdapter(Move.class, asText(Move::toString, Move::parse))
-            .registerTypeHierarchyAdapter(
-                    KernelInput.class,
-                    asText((KernelInput input) -> input.name() + '\0' + input.text(), Codec::parseInput))
+            .registerTypeHierarchyAdapter(KernelInput.class, asText(Codec::printInput, Codec::parseInput))
             .registerTypeAdapter(Job.class, new JobAdapter()));
 
-    /** Jobs of any strategies. */
+    /** Wraps a list of jobs, which may be of different classes, in a record that {@link #encode} accepts. */
     record Jobs(List<Job> jobs) {}
 
     /**
@@ -77,13 +76,22 @@ final class Codec {
         }
     }
 
-    /** Parses a counterexample from its name, a NUL and its text. */
+    /** Writes a counterexample file as its name, a NUL and its contents. */
+    private static String printInput(KernelInput input) {
+        return input.name() + '\0' + input.text();
+    }
+
+    /**
+     * The inverse of {@link #printInput}. A counterexample consists either of system calls or of steps of the model.
+     */
     private static KernelInput parseInput(String text) {
         String[] parts = text.split("\0", 2);
+        String name = parts[0];
+        String contents = parts[1];
         try {
-            return KernelCex.recognizes(parts[1])
-                    ? new KernelInput.Calls(parts[0], KernelCex.parse(parts[0], parts[1]))
-                    : new KernelInput.Steps(parts[0], Counterexamples.parse(parts[0], parts[1]));
+            return KernelCex.recognizes(contents)
+                    ? new KernelInput.Calls(name, KernelCex.parse(name, contents))
+                    : new KernelInput.Steps(name, Counterexamples.parse(name, contents));
         } catch (CexException e) {
             throw new IllegalArgumentException(e);
         }
@@ -123,9 +131,11 @@ final class Codec {
     private static BitSet fromRunLengths(String runLengths) {
         BitSet bits = new BitSet();
         String[] lengths = runLengths.split(" ");
-        for (int i = 1, end = 0; i < lengths.length; i += 2) {
-            int start = end + Integer.parseInt(lengths[i - 1]);
-            end = start + Integer.parseInt(lengths[i]);
+        int end = 0;
+        // Each pair of numbers is a count of clear bits, and then a count of set bits.
+        for (int i = 0; i + 1 < lengths.length; i += 2) {
+            int start = end + Integer.parseInt(lengths[i]);
+            end = start + Integer.parseInt(lengths[i + 1]);
             if (start < 0 || end < start) {
                 throw new IllegalArgumentException("found a negative length");
             }

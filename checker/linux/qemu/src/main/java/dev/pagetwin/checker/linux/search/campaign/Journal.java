@@ -16,23 +16,26 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An {@link Engine} that saves the result of each job, so that an interrupted search can resume.
+ * An {@link Engine} that saves the result of each job, a batch of kernel tests, so that an interrupted search can
+ * resume.
  *
- * <p>A search is deterministic: it plans its jobs from its seed and earlier results alone. So it resumes by starting
- * from the beginning. The journal answers each job that has a saved result from the {@link Store}, and passes the
- * others to the real engine.
+ * <p>A search is deterministic: its jobs depend only on its random seed and on earlier results. So it resumes by
+ * starting from the beginning, and submits the same jobs again. If the {@link Store} on disk has the result of a job,
+ * the journal returns that result. It passes the other jobs to the real engine.
  */
 public final class Journal implements Engine {
     /** A submitted job: the name of its result in the store, and that result if it is there already. */
     private record Pending(String name, @Nullable JobResult saved) {}
 
     /**
-     * The class of a transition (one tested call). The corpus tracks executed code separately for different classes, so
-     * code counts as known only within one class.
+     * The category of a {@link Transition}, which is one tested system call. The search tracks the executed kernel code
+     * separately for each category. So code that is known in one category may still be new in another.
+     *
+     * @param differs whether the call behaved differently on the kernel without the patch
      */
-    private record TransitionClass(boolean failed, boolean ranPatch, boolean enteredChangedFunction, boolean differs) {
-        static TransitionClass of(Transition transition) {
-            return new TransitionClass(
+    private record Category(boolean failed, boolean ranPatch, boolean enteredChangedFunction, boolean differs) {
+        static Category of(Transition transition) {
+            return new Category(
                     transition.failed(),
                     transition.ranPatch(),
                     transition.enteredChangedFunction(),
@@ -44,11 +47,13 @@ public final class Journal implements Engine {
     private final Engine engine;
     private final Stop stop;
     private final Deque<Pending> pending = new ArrayDeque<>();
+    /** The kernel instructions that the results so far have reported. */
     private final BitSet coverage = new BitSet();
-    private final Map<TransitionClass, BitSet> codeByClass = new HashMap<>();
+    /** The kernel instructions that the transitions of each category have run so far. */
+    private final Map<Category, BitSet> codeByCategory = new HashMap<>();
     /**
-     * A digest of all jobs so far. The result of the latest job is saved under this name. A saved result omits the
-     * kernel code that earlier jobs have run, so it is valid only after the same earlier jobs.
+     * A digest of all jobs so far, under which the result of the latest job is saved. The earlier jobs are part of the
+     * name because a saved result omits the kernel code that they have run. So it is valid only after the same jobs.
      */
     private String digest = "";
 
@@ -88,21 +93,21 @@ public final class Journal implements Engine {
 
     /**
      * Removes from a result the coverage that earlier results have reported already. Coverage takes most of a result's
-     * space, and the corpus needs only the new part.
+     * space, and the search needs only the new part. A transition keeps all its code if any of it is new, and else
+     * none.
      */
     private void dropKnownCode(JobResult result) {
         result.coverage().andNot(coverage);
         coverage.or(result.coverage());
         result.transitions().replaceAll(tested -> {
             Transition transition = tested.transition();
-
-            BitSet knownCode = codeByClass.computeIfAbsent(TransitionClass.of(transition), absent -> new BitSet());
+            BitSet knownCode = codeByCategory.computeIfAbsent(Category.of(transition), absent -> new BitSet());
             boolean isNew = tested.code().addToAndReportGrowth(knownCode);
             return isNew ? tested : new JobResult.TestedTransition(transition, Code.NONE, tested.key());
         });
     }
 
-    /** The steps of the results that were read from the store. */
+    /** The work that the saved results have spared, in steps. A step is about the cost of one system call. */
     public long reusedSteps() {
         return reusedSteps;
     }

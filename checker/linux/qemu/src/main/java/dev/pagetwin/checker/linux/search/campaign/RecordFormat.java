@@ -11,10 +11,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * A record as one line of JSON. A file holds it as {@code {"checksum":"...","content":RECORD}}.
+ * Converts a Java record to one line of JSON and back. In a file, the line is wrapped with a checksum, as
+ * {@code {"checksum":"...","content":RECORD}}. Error messages call such a file a checkpoint.
  *
- * <p>Input is untrusted. Only text that this version could have written is accepted, so the record's declaration is
- * the whole format. Anything else throws {@link FormatException}. The caller checks the values.
+ * <p>The input is not trusted. It is accepted only if this version of pagetwin could have written exactly that text, so
+ * it must have all of the record's fields and no others. Anything else throws {@link FormatException}. The caller must
+ * still check that the values of the fields make sense.
  */
 final class RecordFormat {
 
@@ -54,7 +56,7 @@ final class RecordFormat {
         return new FormatException("it was not written by this version of pagetwin");
     }
 
-    /** The contents of a file for the result of {@link #encode}. */
+    /** Wraps the result of {@link #encode} with its checksum, and returns the bytes to write to a file. */
     public static byte[] withChecksum(String json) {
         return wrap(json).getBytes(StandardCharsets.UTF_8);
     }
@@ -82,6 +84,7 @@ final class RecordFormat {
         if (start < 0) {
             throw otherFormat();
         }
+        // A truncated file gives empty JSON here, and then fails the comparison below.
         String json = text.endsWith(AFTER_CONTENT)
                 ? text.substring(start + BEFORE_CONTENT.length(), text.length() - AFTER_CONTENT.length())
                 : "";

@@ -14,17 +14,26 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A task that runs some jobs on a worker of a cluster, and returns a {@link Reply} for each, as JSON.
+ * A task for a worker of a cluster. It runs some {@link Job}s, which are groups of kernel tests, and returns a
+ * {@link Reply} for each, as JSON.
  *
- * @param encoded the {@link Codec.Jobs}, as JSON
- * @param driver asks the process that plans the search whether a stop is requested; the answer is {@code true} or
- *     {@code false}
+ * @param shipment the kernels on which the jobs run
+ * @param encoded the jobs, as the JSON of a {@link Codec.Jobs}
+ * @param driver asks the process that plans the search whether a stop is requested. It ignores its argument, and
+ *     answers {@code "true"} or {@code "false"}
  */
 record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) implements Cluster.Job<String[]> {
     private static final long serialVersionUID = 1L;
+    /** How often a job is tried if QEMU fails. */
     private static final int ATTEMPTS = 3;
 
-    /** A job's result, or else an error of QEMU or a crash of the kernel with no program running. */
+    /**
+     * How a job has ended. Exactly one of the three components is set.
+     *
+     * @param result the job's result, or null
+     * @param error the message of an error of QEMU or of the worker's setup, or empty
+     * @param crash a crash of the kernel while no test program was running, or null
+     */
     record Reply(
             @Nullable JobResult result,
             String error,
@@ -49,7 +58,7 @@ record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) i
         List<Reply> replies = new ArrayList<>();
         Reply last = null;
         for (Job job : Codec.decode(encoded, Codec.Jobs.class).jobs()) {
-            // The search ends at the first error, so the remaining jobs only repeat it.
+            // The search ends at the first error. So the jobs after an error are not run, and get the same reply.
             if (last == null || last.result != null) {
                 last = run(job, stop);
             }
@@ -58,21 +67,23 @@ record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) i
         return replies.stream().map(Codec::encode).toArray(String[]::new);
     }
 
-    /** Starts again if QEMU fails: on a shared machine it may have been killed. */
+    /**
+     * Runs one job. If QEMU fails, the job is tried again, since QEMU may just have been killed on a shared machine.
+     */
     private Reply run(Job job, Stop stop) {
         for (int attempt = 1; ; attempt++) {
             try {
                 JobResult result = stop.shouldStop() ? JobResult.empty() : shipment.run(job, stop);
                 if (result.errors().isEmpty() || attempt == ATTEMPTS) {
-                    return new Reply(result, "", null);
+                    return new Reply(result, /* error= */ "", /* crash= */ null);
                 }
             } catch (Runner.Crash crash) {
-                return new Reply(null, "", crash.failure());
+                return new Reply(/* result= */ null, /* error= */ "", crash.failure());
             } catch (IOException | SetupException e) {
-                return new Reply(null, "setup failed on a worker: " + e.getMessage(), null);
+                return new Reply(/* result= */ null, "setup failed on a worker: " + e.getMessage(), /* crash= */ null);
             } catch (GuestException e) {
                 if (attempt == ATTEMPTS) {
-                    return new Reply(null, String.valueOf(e.getMessage()), null);
+                    return new Reply(/* result= */ null, String.valueOf(e.getMessage()), /* crash= */ null);
                 }
             }
         }

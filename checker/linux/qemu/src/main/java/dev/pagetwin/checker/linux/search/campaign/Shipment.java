@@ -27,37 +27,48 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedDeque;
 
 /**
- * Carries a {@link Campaign} and its kernel files from the <em>driver</em>, the process that plans the search, to a
- * worker of the cluster. The two share no file system.
+ * Carries the kernels of a search to the nodes of a cluster, and runs {@link Job}s (batches of tests) on them there.
+ * The <em>driver</em> is the process that plans the search, and a <em>node</em> is a process that runs its jobs. The
+ * two need not share a file system.
  *
- * <p>At its first job, the worker <em>installs</em> the shipment: it copies the kernel files to temporary files, and
- * creates a pool of VMs for each kernel. The VMs stay booted from job to job, until the worker gets another shipment or
+ * <p>At its first job, a node <em>installs</em> the shipment: it copies the kernel files to temporary files, and
+ * creates a pool of VMs for each kernel. The VMs stay booted from job to job, until the node gets another shipment or
  * ends.
  *
  * @param encoded an {@link Origin}, as JSON
- * @param files the kernel images and initramfs, by their paths on the driver
+ * @param files for the path of each kernel image and initramfs on the driver, a handle whose {@code run} gives the
+ *     file's contents
  */
 record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> files) implements Serializable {
-    /** Identifies this process, so that a worker can tell whether it runs in the driver's process. */
+    /** Identifies this process, so that a node can tell whether it is the driver's own process. */
     static final UUID PROCESS = UUID.randomUUID();
 
     private static final long serialVersionUID = 1L;
 
     /**
-     * The shipment that this process has installed, if any. A thread holds this map's lock while it installs. So only
-     * one thread at a time uses the kernel cache's file lock, and no thread can release that lock while another needs
+     * The shipment that this process has installed, if any, by its id. The map has at most one entry.
+     *
+     * <p>A thread holds this map's lock for a whole installation. The reason is that installing takes a file lock on
+     * the kernel cache. A file lock belongs to the whole process, so one thread could release it while another needs
      * it.
      */
     private static final Map<UUID, Installed> INSTALLED = new HashMap<>();
 
-    /** A campaign, with the identity, the cache and the mirror of the driver's process. */
+    /**
+     * What the driver tells a node.
+     *
+     * @param campaign the kernels and the patch to test
+     * @param process the driver's {@link Shipment#PROCESS}
+     * @param cache the directory of the driver's kernel cache, which only a node in the same process uses
+     * @param mirror the Debian mirror from which a node downloads what it lacks, such as QEMU
+     */
     record Origin(Campaign campaign, UUID process, Path cache, Mirror mirror) {}
 
     /**
      * The resources of an installed shipment.
      *
      * @param files the temporary copies of the kernel files
-     * @param idleWorkers the workers that are not running a job
+     * @param idleWorkers the {@link Worker}s that are free for reuse. Each job needs one while it runs
      */
     private record Installed(Kernels kernels, List<VmPool> pools, List<Path> files, Deque<Worker> idleWorkers) {
         void close() {
@@ -67,7 +78,7 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
     }
 
     /**
-     * Runs a job in this process, which installs the kernels first if it has not yet.
+     * Runs a job in this process. Installs the shipment first if necessary.
      *
      * @throws IOException if the kernels cannot be stored
      * @throws SetupException if QEMU cannot be fetched
@@ -83,7 +94,7 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
         return result;
     }
 
-    /** Ends the guests that this process has for this shipment. */
+    /** Shuts down the VMs that this process has for this shipment, and deletes its copies of the kernel files. */
     void release() {
         synchronized (INSTALLED) {
             Installed installation = INSTALLED.remove(id);
@@ -93,6 +104,10 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
         }
     }
 
+    /**
+     * Returns this shipment's installation. If there is none yet, any other shipment is removed, and this one
+     * installed.
+     */
     private Installed installed(Stop stop) throws IOException {
         synchronized (INSTALLED) {
             Installed installation = INSTALLED.get(id);
@@ -114,8 +129,12 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
         List<Path> copies = new ArrayList<>();
         List<VmPool> pools = new ArrayList<>();
         for (VmConfig vm : campaign.vms()) {
-            pools.add(new VmPool(setup.adopt(vm, receive(vm.image(), copies), receive(vm.initramfs(), copies))));
+            Path image = receive(vm.image(), copies);
+            Path initramfs = receive(vm.initramfs(), copies);
+            // adopt() adapts the driver's VM configuration to this machine's QEMU and files.
+            pools.add(new VmPool(setup.adopt(vm, image, initramfs)));
         }
+        // The kernel under test comes first. The kernel without the patch, if any, comes second.
         VmPool tested = pools.get(0);
         VmPool base = pools.size() > 1 ? pools.get(1) : null;
         Kernels kernels = new Kernels(campaign.kernel(), campaign.patch(), tested, base);

@@ -13,15 +13,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The tests that have entered one kernel function, as the {@link IndexBuilder} collects them. The instructions that a
- * test ran within the function are its <em>path</em>. For each path, this class keeps:
+ * Selects a few cheap tests that together exercise one kernel function. The {@link IndexBuilder} stores them, so that a
+ * later patch to the function can be tested at once. A test is either a saved counterexample or a {@link Transition}:
+ * one system call, made in one state of memory.
+ *
+ * <p>The instructions that a test ran within the function are its <em>path</em>. For each path, this class keeps:
  *
  * <ul>
- *   <li>the cheapest transition that took it;
- *   <li>if the path was the first to run some instruction, each transition that brings a new <em>feature</em> to the
- *       path. A feature is a type of call, or a value of the start state such as {@code folio=pmd}. One transition is
- *       not enough, since a bug may show only with some features;
- *   <li>the first saved counterexample that took it.
+ *   <li>The cheapest transition that took it.
+ *   <li>Each transition that brings a new <em>feature</em> to the path, since a bug may show only with some features. A
+ *       feature is a type of call, or a property of the memory at the start of the test, such as {@code folio=pmd}.
+ *       These transitions are kept only for a path that was the first to run some instruction.
+ *   <li>The first saved counterexample that took it.
  * </ul>
  */
 final class FunctionTests {
@@ -29,23 +32,25 @@ final class FunctionTests {
     private static final int MAX_PATHS = 64;
 
     /**
-     * The added cost of a transition that the specification does not judge. It exceeds any real number of steps, so a
-     * judged transition always counts as cheaper.
+     * The penalty for a transition whose results are not checked against the specification. It exceeds any real cost,
+     * so a checked transition always counts as cheaper.
      */
     private static final long UNCHECKED_COST = 1L << 32;
 
-    /** The added cost of a transition with an injected failure. Such a transition is worse than any unjudged one. */
+    /** The penalty for a transition with an injected failure. Such a transition is worse than any unchecked one. */
     private static final long INJECTED_COST = 2 * UNCHECKED_COST;
 
-    /** The added cost of a transition without a call of its own, which is the worst of all. */
+    /** The penalty for a transition that only builds its state, and tests no call. This is the worst of all. */
     private static final long NO_CALL_COST = 4 * UNCHECKED_COST;
 
     /**
-     * A transition that the index may keep.
+     * A transition that may be kept.
      *
-     * @param after the state whose last move is the call
-     * @param features a bit for each {@link Dimension.Value}, followed by a bit for each type of call. Empty for a
-     *     transition that has one of the added costs above
+     * @param after the state after the tested call. A {@link State} lists the calls that lead to it, so it is enough to
+     *     repeat the test
+     * @param cost the work of running the transition, plus the complexity of its state, plus the penalties above
+     * @param features a bit for each possible property of the memory ({@link Dimension.Value}), followed by a bit for
+     *     each type of call. Empty for a transition that has a penalty
      */
     record Candidate(State after, boolean hasNoCall, long cost, BitSet features) {
         static Candidate of(Transition transition) {
@@ -69,8 +74,9 @@ final class FunctionTests {
         private final BitSet ranByAnyTransition = new BitSet();
 
         /**
-         * Marks code as run, and returns whether any of it is new. For a candidate with a call of its own, code is also
-         * new if only candidates without a call have run it, since a single call is the better test.
+         * Marks code as run, and returns whether any of it is new. A candidate that tests a call is the better test. So
+         * it is compared only with the other candidates that test a call, whereas one without a call is compared with
+         * all.
          */
         boolean addAndTellIfNew(Code code, Candidate candidate) {
             boolean isNewToAll = code.addToAndReportGrowth(ranByAnyTransition);
@@ -114,8 +120,9 @@ final class FunctionTests {
         FunctionPath path = paths.get(code.pathHash());
         if (path == null) {
             boolean ranNewCode = knownCode.addAndTellIfNew(code, candidate);
-            // A new path without new instructions is dropped if the function has enough paths. It is also dropped for
-            // a transition without a call of its own, whose "path" is only the union of the paths of many calls.
+            // A new path without new instructions is dropped if the function has enough paths. It is also dropped if
+            // the transition tests no call: its "path" then only merges the paths of all the calls that build the
+            // state.
             if (!ranNewCode && (candidate.hasNoCall || paths.size() >= MAX_PATHS)) {
                 return;
             }
@@ -130,8 +137,9 @@ final class FunctionTests {
     }
 
     /**
-     * Returns the kept transitions, each as the state after its call. First comes the cheapest program of each path,
-     * beginning with the paths that ran new code. Then come the programs with new features, one from each path in turn.
+     * Returns the kept transitions, each as the state after its call. First comes the cheapest transition of each path,
+     * beginning with the paths that ran new code. Then come the transitions with new features, one from each path in
+     * turn.
      */
     List<State> programs() {
         List<FunctionPath> sorted = new ArrayList<>(paths.values());

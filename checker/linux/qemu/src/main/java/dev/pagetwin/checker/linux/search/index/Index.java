@@ -11,39 +11,46 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * For each function of a base kernel, the cheap tests that are known to enter it. The check of a patch looks up the
- * changed functions here, so that it need not search for calls that reach them. {@link IndexBuilder} makes the index.
+ * For each function of a kernel, the cheap tests that are known to enter it. The index is built on the <em>base</em>,
+ * the kernel without the patch. To test a patch, pagetwin looks up the changed functions here, so that it need not
+ * search for calls that reach them. A test is a generated program or a saved counterexample. {@link IndexBuilder} makes
+ * the index.
  *
- * <p>An index depends only on the base and a budget, so it is cached. It may hold programs that come close to bugs of
- * released kernels, so it is kept private.
+ * <p>An index depends only on the base and on how much work went into it, so it is cached. Its programs may point to
+ * bugs of released kernels, so it must not be published.
  *
- * @param programs each a {@link State} whose last move is the call
- * @param passing the saved counterexamples that the base passes, as positions in the list of all counterexamples. Names
- *     are not stored, since they depend on the directory
+ * @param programs the generated programs, each as the text of a {@link State}, such as {@code folio=pmd; fork}. The
+ *     last call is the one that enters the function
+ * @param passing the saved counterexamples that pass on the base, as positions in the list of all counterexamples.
+ *     Their names are not stored, since a name depends on the directory that the file is in
  * @param rows one for each function that some test enters
- * @param failures the failures of the base, one for each title
+ * @param failures the bugs that the base has already. Of several failures with the same title, only the first is kept
  */
 public record Index(List<String> programs, int[] passing, List<Row> rows, List<Finding> failures) {
 
     /**
      * The tests that enter one function.
      *
-     * @param programs positions in {@link Index#programs}. The first few together cover all that any of them runs in
-     *     the function
-     * @param counterexamples positions in {@link Index#passing}: one counterexample for each path through the function
+     * @param programs positions in {@link Index#programs}. The programs that add to the coverage of the function come
+     *     first
+     * @param counterexamples positions in {@link Index#passing}. For each path through the function, this has the first
+     *     counterexample that took it
      */
     public record Row(KernelFunction function, int[] programs, int[] counterexamples) {}
 
     /**
-     * Returns the counterexamples that pass on the base, and take no path of their own through the wanted functions.
+     * Returns the names of the counterexamples that need no replay after a change to the wanted functions. A
+     * counterexample is redundant if it passes on the base, and if no row of a wanted function lists it. It then either
+     * does not enter these functions, or only takes paths that other counterexamples take too.
      *
-     * @param names all counterexamples, in the order in which the index got them
+     * @param names the names of all counterexamples, in the same order as when the index was built
      */
     public Set<String> redundantCounterexamples(List<String> names, Predicate<KernelFunction> wanted) {
         List<Row> wantedRows =
                 rows.stream().filter(row -> wanted.test(row.function)).toList();
         if (wantedRows.isEmpty()) {
-            // A function that no program enters may still have prepared what all programs use.
+            // No test enters the wanted functions. They may have run earlier, for example at boot, and then affect all
+            // tests. So no counterexample is redundant.
             return Set.of();
         }
         Set<String> redundant = new HashSet<>();
@@ -51,14 +58,14 @@ public record Index(List<String> programs, int[] passing, List<Row> rows, List<F
             redundant.add(names.get(position));
         }
         for (Row row : wantedRows) {
-            for (int number : row.counterexamples) {
-                redundant.remove(names.get(passing[number]));
+            for (int positionInPassing : row.counterexamples) {
+                redundant.remove(names.get(passing[positionInPassing]));
             }
         }
         return redundant;
     }
 
-    /** Returns the programs that enter the wanted functions, taking one for each function in turn. */
+    /** Returns the programs that enter the wanted functions: the first of each function, then the second, and so on. */
     public List<State> programsEntering(Predicate<KernelFunction> wanted) {
         List<List<Integer>> found = rows.stream()
                 .filter(row -> wanted.test(row.function))

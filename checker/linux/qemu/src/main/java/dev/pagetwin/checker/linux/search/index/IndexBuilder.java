@@ -21,14 +21,14 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
- * Builds the index of a base kernel's functions from the results of a search of the base, the kernel without the patch.
- * The index tells, for each kernel function, which cheap tests enter it, so that a later search can aim at a patch at
- * once.
+ * Builds an {@link Index}, which tells for each kernel function which cheap tests enter it. With the index, a later
+ * search can aim at a patch at once. This class listens to a search of the <em>base</em>, the kernel without the patch:
  *
  * <ol>
- *   <li>The {@link Scheduler} passes the result of each job to {@link #take}.
- *   <li>The code that each transition or saved counterexample ran is split by kernel function, and the {@link
- *       FunctionTests} of each function decide whether to keep that test.
+ *   <li>The {@link Scheduler} passes the result of each batch of tests to {@link #take}. A test is either a saved
+ *       counterexample or a <em>transition</em>: one system call, made in one state of memory.
+ *   <li>The code that each test ran is split by kernel function, and the {@link FunctionTests} of each function decide
+ *       whether to keep that test.
  *   <li>{@link #build} numbers the kept tests, and returns the index.
  * </ol>
  */
@@ -46,7 +46,7 @@ public final class IndexBuilder implements Scheduler.Listener {
     /** The names of the counterexamples that the base has passed. */
     private final List<String> passingCounterexamples = new ArrayList<>();
 
-    /** The first finding with each title: the bugs that the base has already. */
+    /** The bugs that the base has already. Failures with the same title count as one bug, and the first is kept. */
     private final Map<String, Finding> failuresByTitle = new LinkedHashMap<>();
 
     private final FunctionTests.KnownCode knownCode = new FunctionTests.KnownCode();
@@ -70,13 +70,13 @@ public final class IndexBuilder implements Scheduler.Listener {
     }
 
     /**
-     * Records the failures, transitions and replayed counterexamples of one job. Returns the further steps that this
-     * has cost.
+     * Records the failures and the passed tests of one batch. Returns the further work that this has caused in the
+     * guest, which is always 0.
      */
     @Override
     public long take(Strategy strategy, JobResult result) {
         for (JobResult.Failed failed : result.failures()) {
-            // "Ours" are the failures of the kernel being searched, which here is the base.
+            // ours() has the failures of the kernel being searched, which here is the base.
             Failure failure = failed.ours().get(0);
             failuresByTitle.putIfAbsent(failure.title(), new Finding(failed.earlier(), failed.program(), failure));
         }
@@ -86,14 +86,13 @@ public final class IndexBuilder implements Scheduler.Listener {
                 forEachFunction(tested.code(), (tests, code) -> tests.addTransition(code, candidate, knownCode));
             }
         }
-        for (JobResult.Replayed file : result.replayed()) {
-            if (file.end() == ReplayEnd.COMPLETED) {
+        for (JobResult.Replayed counterexample : result.replayed()) {
+            if (counterexample.end() == ReplayEnd.COMPLETED) {
                 int position = passingCounterexamples.size();
-                forEachFunction(file.code(), (tests, code) -> tests.addCounterexample(code, position));
-                passingCounterexamples.add(file.name());
+                forEachFunction(counterexample.code(), (tests, code) -> tests.addCounterexample(code, position));
+                passingCounterexamples.add(counterexample.name());
             }
         }
-        // The failures are only recorded and not judged, which costs no steps.
         return 0;
     }
 
@@ -101,17 +100,18 @@ public final class IndexBuilder implements Scheduler.Listener {
     private void forEachFunction(Code code, BiConsumer<FunctionTests, Code> action) {
         // The array holds pairs of instruction numbers: the start and the end of each stretch that ran.
         int[] bounds = code.bounds();
-        int function = 0;
+        // The position of the first function that may still need handling. Stretches and functions are both ascending.
+        int nextFunction = 0;
         for (int i = 0; i < bounds.length; i += 2) {
             int stretchStart = bounds[i];
             int stretchEnd = bounds[i + 1];
-            // Go to the function in which this stretch starts, unless that function has been handled already. partOf()
-            // below returns all stretches of a function at once.
-            function = Math.max(function, functionAt(stretchStart));
-            while (function < functions.size() && functionStarts[function] < stretchEnd) {
-                FunctionTests tests = testsByFunction.computeIfAbsent(function, absent -> new FunctionTests());
-                action.accept(tests, functions.get(function).partOf(code));
-                function++;
+            // Handle each function that this stretch overlaps. Never go back to a function that an earlier stretch
+            // overlapped, since partOf() has returned all stretches of that function already.
+            nextFunction = Math.max(nextFunction, functionAt(stretchStart));
+            while (nextFunction < functions.size() && functionStarts[nextFunction] < stretchEnd) {
+                FunctionTests tests = testsByFunction.computeIfAbsent(nextFunction, absent -> new FunctionTests());
+                action.accept(tests, functions.get(nextFunction).partOf(code));
+                nextFunction++;
             }
         }
     }
@@ -132,7 +132,8 @@ public final class IndexBuilder implements Scheduler.Listener {
      * @param counterexamples the names of all counterexamples of the search
      */
     public Index build(List<String> counterexamples) {
-        // Functions share programs, so each program is stored once, and the rows refer to it by number.
+        // Each kept transition is stored as a program: a State, which lists the calls to make. Functions share
+        // programs, so each program is stored once, and the row of each function refers to it by number.
         Map<State, Integer> programNumbers = new LinkedHashMap<>();
         List<Index.Row> rows = new ArrayList<>();
         for (Map.Entry<Integer, FunctionTests> function : testsByFunction.entrySet()) {

@@ -13,21 +13,23 @@ import java.util.function.Function;
 
 /**
  * Finds the flags of a page frame that is in the page cache or the swap cache, but is not mapped, so that pagemap does
- * not show it. {@link PageProbes} uses this class.
+ * not show it. A test has observed the page already, and {@link PageProbes} uses this class to fill in what is missing.
  *
  * <p>In the state of a page, {@code present} means that a PTE maps it, and {@code resident} that mincore(2) reports it
  * as being in memory. The other flags have their names from pagemap and kpageflags.
  *
- * @param factsByPage returns the mutable facts of a page: the value of each fact by its name
+ * @param runs repeats the test up to the point at which it observed the pages, and then makes other calls
+ * @param factsByPage returns the <em>facts</em> of a page: a mutable map from the name of each property, such as a
+ *     flag, to its value. This class adds its findings to that map
  */
 record FrameProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> factsByPage) {
     /**
-     * Reads the flags of unmapped page frames, in two runs. The first run loads from each page, which maps its frame
-     * and so reveals the PFN. The load changes the flags, so the second run reads the flags of that PFN without
-     * loading.
+     * Reads the flags of unmapped page frames, by running the test twice more. The first run loads from each page,
+     * which maps its frame and so reveals the PFN. But the load also changes the flags. So the second run reads the
+     * flags of that PFN without loading. The guest is deterministic, so the page has the same PFN in both runs.
      */
     void readFrames(List<ObservedPage> pages) {
-        // The flags of a hugetlb page do not tell whether it is in the file or in the pool.
+        // hugetlb is not supported: the flags of such a frame do not tell whether it is in use by the file or is free.
         if (pages.isEmpty() || runs.program().setup().has(Arg.HUGETLB)) {
             return;
         }
@@ -54,22 +56,23 @@ record FrameProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fa
     /**
      * Records the facts of a page's frame, or that it had none.
      *
-     * @param page the page as the test's own run observed it
-     * @param loaded the page after a load has mapped it
-     * @param frame the frame that the load mapped, as it is without the load
+     * @param page the page as the test itself observed it
+     * @param loaded the page as the first run observed it, after the load
+     * @param frame the page's frame as the second run observed it, without a load
      */
     private void addFrame(ObservedPage page, ObservedPage loaded, ObservedPage frame) {
         if (wasCached(page, loaded.state(), frame.state())) {
             factsOf(page).putAll(frame.frameFacts(/* hasFrame= */ true));
             factsOf(page).put("node", loaded.node());
         } else if (!page.state().has("resident")) {
-            // The load has allocated the frame, so the page had none. For a resident page the facts stay unknown.
+            // The page was not in memory, so it had no frame until the load allocated one. If mincore() reported it as
+            // resident nonetheless, its facts stay unknown.
             factsOf(page).putAll(page.frameFacts(/* hasFrame= */ false));
         }
     }
 
     /**
-     * Whether the probe's load found its frame in a cache, and did not allocate it. The parameters are explained at
+     * Whether the first run's load found the frame in a cache, and so did not allocate it. The parameters are those of
      * {@link #addFrame}.
      */
     private static boolean wasCached(ObservedPage page, PageState loaded, PageState frame) {

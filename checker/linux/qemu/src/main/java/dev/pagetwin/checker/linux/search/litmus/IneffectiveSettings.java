@@ -16,12 +16,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Warns about settings of a litmus test that had no effect. For example, a test with {@code zswap=yes} in which zswap
- * stores no page still passes, but has not tested what its author meant. {@link SettingEffects} examines each program.
+ * Warns about settings that had no effect in a litmus test, which is a short hand-written program of system calls. For
+ * example, a test with {@code zswap=yes} in which zswap stores no page still passes, but has not tested what its author
+ * meant. {@link SettingEffects} examines each program.
  *
- * <p>A test expands into cases, one for each choice of its parameters. The keyword {@code any} marks parameters whose
- * value should not matter, and cases that differ only in those parameters form a <em>family</em>. A setting is reported
- * only if it had no effect in any sampled run of a family.
+ * <p>A test with parameters expands into <em>cases</em>, one for each choice of their values. The keyword {@code any}
+ * marks parameters whose value should not matter. Cases that differ only in those parameters form a <em>family</em>.
+ * Some runs of each family are examined, and a setting is reported only if it was ineffective in all of them.
  */
 public final class IneffectiveSettings {
     private IneffectiveSettings() {}
@@ -30,26 +31,27 @@ public final class IneffectiveSettings {
      * Returns one sentence for each ineffective setting. The sentence names the affected cases, unless all are
      * affected.
      *
-     * @param results the results of the test on the kernel that {@code runner} runs
+     * @param results the results of the test on the kernel that {@code runner} runs, which are one column of the report
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
     public static List<String> warningsFor(Litmus test, Column results, Runner runner) {
+        // Whether the test chooses a swap device itself, with swap=.
         boolean namesSwap = test.namesSwap();
         Map<String, List<Litmus.Case>> casesByWarning = new LinkedHashMap<>();
         Collection<List<Litmus.Case>> families = Litmus.families(test.cases());
         for (List<Litmus.Case> family : families) {
-            Litmus.Case testCase = family.get(0);
-            // A family with missing runs is not judged, since the setting might have had an effect in one of those
-            // runs.
+            // Skip a family with missing runs, since the setting might have had an effect in one of those runs.
             if (family.stream().allMatch(results::isComplete)) {
+                // In the warning, the first case stands for its whole family.
+                Litmus.Case firstCase = family.get(0);
                 Set<Program> programs = new LinkedHashSet<>();
-                family.forEach(choice -> programs.addAll(sampleRuns(choice, results)));
+                family.forEach(testCase -> programs.addAll(sampleRuns(testCase, results)));
                 ineffectiveInEveryRun(programs, namesSwap, runner).forEach((setting, reason) -> {
-                    String warning = describe(setting, reason, testCase, namesSwap);
+                    String warning = describe(setting, reason, firstCase, namesSwap);
                     casesByWarning
                             .computeIfAbsent(warning, absent -> new ArrayList<>())
-                            .add(testCase);
+                            .add(firstCase);
                 });
             }
         }
@@ -74,20 +76,22 @@ public final class IneffectiveSettings {
     }
 
     /**
-     * Returns the programs to examine for a case. For each distinct result of the case, a tally holds the program of
-     * the first run with that result. A race or an injected failure may have cut those runs short, so the case's
-     * program without races and injected failures is added.
+     * Returns the programs to examine for a case. A case may run many times, and has one <em>tally</em> for each
+     * distinct result. The sample has the first program of each tally. A race or an injected failure may have kept a
+     * setting from taking effect in those programs. So the sample also has the case's program without races and
+     * injected failures.
      */
     private static Set<Program> sampleRuns(Litmus.Case testCase, Column results) {
         Set<Program> programs = new LinkedHashSet<>();
         results.runsOf(testCase).tallies().values().forEach(tally -> programs.add(tally.program()));
         if (!programs.isEmpty()) {
-            programs.add(Variant.withoutRaces(testCase.program().map(call -> call.with(Arg.FAIL_NTH, 0))));
+            Program withoutInjectedFailures = testCase.program().map(call -> call.with(Arg.FAIL_NTH, 0));
+            programs.add(Variant.withoutRaces(withoutInjectedFailures));
         }
         return programs;
     }
 
-    /** Returns the settings that were ineffective in each of the programs, with the reasons from the first. */
+    /** Returns the settings that were ineffective in all of the programs, each with the reason that the first gave. */
     private static Map<Arg, String> ineffectiveInEveryRun(Set<Program> programs, boolean namesSwap, Runner runner) {
         // The settings that were ineffective in all programs so far; null before the first program.
         Map<Arg, String> ineffectiveSoFar = null;

@@ -14,12 +14,16 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The waiting and the running jobs of a {@link LitmusSource}. There are three queues, in this order of priority:
+ * Decides in which order the work for a litmus test runs. A litmus test is a short hand-written program of system
+ * calls, and has one <em>case</em> for each choice of its parameters. {@link LitmusSource} adds the work here as {@link
+ * Job}s, each of which runs a case once or several times. There are three queues, in this order of priority:
  *
  * <ol>
  *   <li>Single runs and leak checks. They come first, so that a simple bug shows early.
- *   <li>Preparations, whose results decide which further runs are made: {@link InjectionCount} and {@link Profiling}.
- *   <li>Schedules, which are runs of a race with one delay each.
+ *   <li><em>Preparations</em>, whose results decide which further runs are made. {@link InjectionCount} counts the
+ *       failures that can be injected into a call, and {@link Profiling} finds the moments at which to preempt a call.
+ *   <li><em>Schedules</em>. A schedule is one run of a race, in which a call is preempted after a given
+ *       <em>delay</em>, a number of instructions.
  * </ol>
  */
 final class LitmusJobQueue {
@@ -43,8 +47,12 @@ final class LitmusJobQueue {
     /** Only one preparation runs at a time, since profiling needs a VM of its own. */
     private boolean isPreparationRunning;
 
-    /** Adds one run of a variant as it stands. That is a {@link Schedules} job with no delays. */
+    /**
+     * Adds one run of a variant, which is a case's program in the form in which it runs. A {@link Schedules} job
+     * without delays runs the program once, unchanged.
+     */
     void addSingleRun(Litmus.Case testCase, Variant variant) {
+        // facts() names the values that the test asks to see, such as a call's result.
         singleRuns.add(new CaseJob(testCase, new Schedules(variant, /* delays= */ List.of(), testCase.facts())));
     }
 
@@ -57,7 +65,7 @@ final class LitmusJobQueue {
         preparations.add(new CaseJob(testCase, job));
     }
 
-    /** Plans a run of a race with each of some delays. */
+    /** Adds one schedule of a race for each of the delays. */
     void addSchedules(SweptRace race, IntStream delays) {
         Iterator<Integer> iterator = delays.iterator();
         if (iterator.hasNext()) {

@@ -18,7 +18,10 @@ import java.util.Map;
 
 /**
  * Collects the results of a litmus test on one kernel: the outcomes of each case, and the counters and coverage of all
- * runs. {@link LitmusSource} fills it, and the report reads it through the {@link Sweep}.
+ * runs. {@link LitmusSource} fills it, and the report reads it.
+ *
+ * <p>A litmus test is a short hand-written program of system calls, and has one <em>case</em> for each choice of its
+ * parameters. The <em>outcome</em> of a run is the values that the test asks to see, such as the results of its calls.
  */
 public final class LitmusResults {
     /** The runs of each case, keyed by {@link Litmus.Case#key}. */
@@ -27,7 +30,9 @@ public final class LitmusResults {
     private final Statistics statistics = new Statistics();
     private final BitSet coverage = new BitSet();
     private final BitSet ranByCalls = new BitSet();
-    private final BitSet ranBySamples = new BitSet();
+    /** The kernel instructions that the test's calls ran in passing runs. */
+    private final BitSet ranByPassingRuns = new BitSet();
+
     private final List<Program> samples = new ArrayList<>();
 
     LitmusResults() {}
@@ -36,13 +41,14 @@ public final class LitmusResults {
         return cases.computeIfAbsent(testCase.key(), absent -> new CaseRuns());
     }
 
-    /** Adds the counters, coverage and failures of a job. */
+    /** Adds the counters, coverage and failures of a job, which is a batch of runs of one case. */
     void addJob(Litmus.Case testCase, JobResult result) {
         statistics.add(result.statistics());
         coverage.or(result.coverage());
         for (JobResult.Failed failed : result.failures()) {
+            // ours() has the failures of this kernel. They may be security bugs, so the report gives no reason.
             if (!failed.ours().isEmpty()) {
-                runsOf(testCase).addFailures("", 1);
+                runsOf(testCase).addFailures(/* reason= */ "", /* count= */ 1);
             }
         }
         if (result.statistics().sum(CounterGroup.NO_OUTCOME) > 0) {
@@ -53,15 +59,21 @@ public final class LitmusResults {
     /**
      * Adds runs of a case that have the same outcome. Returns whether they showed a new outcome or ran new code. Runs
      * that failed or ended early come with a count of 0, and never count as new.
+     *
+     * @param variant the form in which the case ran, for example with its racing calls reordered
      */
     boolean addRuns(Litmus.Case testCase, Variant variant, JobResult.Answered runs) {
         runs.code().addToAndReportGrowth(ranByCalls);
         if (runs.count() == 0) {
             return false;
         }
-        boolean ranNewCode = runs.code().addToAndReportGrowth(ranBySamples);
+        boolean ranNewCode = runs.code().addToAndReportGrowth(ranByPassingRuns);
+        // The cases of a test may have different calls. Number the calls as in the test's file, so that outcomes
+        // compare.
         RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(runs.answer());
+        // A difference only in measurements, such as the number of instructions, does not make an outcome new.
         boolean isNewOutcome = !runsOf(testCase).hasIgnoringMeasures(outcome);
+        // Some variants run only to look for failures, and their outcomes are not shown.
         if (variant.hasOutcome()) {
             runsOf(testCase).add(variant, runs.program(), outcome, runs.count());
         }
@@ -79,7 +91,7 @@ public final class LitmusResults {
         return statistics;
     }
 
-    /** The kernel instructions that ran, also in setups and exits. */
+    /** All kernel instructions that ran, including those that prepared the guest and ended the test's processes. */
     public BitSet coverage() {
         return coverage;
     }
@@ -89,24 +101,27 @@ public final class LitmusResults {
         return ranByCalls;
     }
 
-    /** The passing programs that were the first to reach some code. */
+    /** A sample of the passing programs: those that ran kernel code that no earlier passing program had run. */
     public List<Program> samples() {
         return samples;
     }
 
-    /** Whether the test has races, and no call began during another. */
+    /** Whether the test has races, but its racing calls always ran one after the other. */
     public boolean neverOverlapped() {
         return statistics.get(Counter.SCHEDULES) > 0 && statistics.get(Counter.OVERLAPPED) == 0;
     }
 
-    /** Returns a note for each way in which a call's result did not come from one ordinary system call. */
+    /**
+     * Returns notes on the calls that the guest did not carry out as one plain system call. An example is "the result
+     * is the first error of several system calls".
+     */
     public List<String> notesOnIndirectResults() {
         return List.copyOf(statistics.group(CounterGroup.NOTED_ANSWER).keySet());
     }
 
     /**
-     * Lists the {@link #notesOnIndirectResults} that only one of two kernels has, which the tables of outcomes do not
-     * show. Call this on the results of the unpatched kernel.
+     * Lists the {@link #notesOnIndirectResults} that only one of two kernels has. Comparing the outcomes would miss
+     * such a difference. Call this on the results of the unpatched kernel, which the lines call the base.
      */
     public List<String> indirectResultsThatDifferFrom(LitmusResults patched) {
         List<String> lines = new ArrayList<>();
@@ -124,8 +139,8 @@ public final class LitmusResults {
     }
 
     /**
-     * Counts the runs that have no outcome, by reason. Their cases are not named, since a failure may be a security
-     * bug.
+     * Returns one line for each reason why runs have no outcome, with the number of those runs. The lines do not name
+     * the cases, since a failure may be a security bug.
      */
     public List<String> describeRunsWithoutOutcome() {
         List<String> lines = new ArrayList<>();

@@ -20,16 +20,18 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Plans the jobs of a litmus test for {@link SweepPhases}, and adds their results to the {@link LitmusResults}. Each
- * case of the test is a short program of system calls. Most cases run once, but two arguments make a case run many
- * times:
+ * Plans the runs of a litmus test as {@link Job}s, and adds their results to the {@link LitmusResults}.
+ * {@link SweepPhases} drives this class. A litmus test consists of <em>cases</em>, each a short program of system
+ * calls. Most cases run once. But a call can <em>sweep</em> one of two arguments, which means that the case runs with
+ * many values of that argument:
  *
  * <ul>
  *   <li>With {@code fail-nth=*}, the call's first allocation fails, then its second, and so on. An
- *       {@link InjectionCount} first finds how many failures can be injected.
- *   <li>With {@code delay=*}, the call is preempted after a varying number of instructions. The race is rearranged into
- *       {@link Variant}s, one for each call that can be preempted, and a {@link Profiling} finds the preemption points
- *       of each. The caller then chooses delays for these {@link #races}, and passes them to {@link #addSchedules}.
+ *       {@link InjectionCount} job first finds how many failures can be injected.
+ *   <li>With {@code delay=*}, a racing call preempts the call after a varying number of instructions, the delay. The
+ *       race is rearranged into {@link Variant}s, so that each racing call is the preempted call once. A
+ *       {@link Profiling} job finds the promising delays of each variant. The caller then chooses delays for these
+ *       {@link #races}, and passes them to {@link #addSchedules}. A <em>schedule</em> is one run with one delay.
  * </ul>
  */
 final class LitmusSource implements Source {
@@ -51,8 +53,9 @@ final class LitmusSource implements Source {
         this.checksLeaks = checksLeaks;
     }
 
-    /** Plans the single runs of a case, and the jobs that add its {@link #races}. */
+    /** Plans the first jobs of a case. Their results may lead to further jobs; see {@link #learn}. */
     void addCase(Litmus.Case testCase) {
+        // facts() has the values that the test asks to see. countsSlabs() is true if the kernel has slab debugging on.
         boolean countsInstructions = testCase.facts().named().stream()
                 .anyMatch(fact -> CallMeasure.named(fact.name()) == CallMeasure.INSTRUCTIONS);
         if (kernel.countsSlabs() && countsInstructions) {
@@ -73,12 +76,13 @@ final class LitmusSource implements Source {
         List<Variant> variants = sweepsDelay
                 ? RaceVariants.allOf(program, testCase.sweptDelayCall(), kernel, notes)
                 : List.of(Variant.asWritten(program));
+        // A program is marked UNCHECKED if the specification cannot predict its results.
         boolean isBeyondSpecification =
                 variants.stream().anyMatch(variant -> variant.program().uses(Arg.UNCHECKED));
         noteLimits(program, isBeyondSpecification);
         if (program.uses(Arg.RACE) && (isBeyondSpecification || sweepsDelay)) {
-            // Also run the racing calls one after the other. Only this run is judged in full, and compared with the
-            // unpatched kernel. It adds no outcome to the table of the test.
+            // Also run the racing calls one after the other. Only this run gets all checks, and is compared with the
+            // unpatched kernel. It only looks for failures: the values that it observes are not shown in the report.
             queue.addSingleRun(testCase, Variant.withoutOutcome(program));
         }
         for (Variant variant : variants) {
@@ -91,10 +95,9 @@ final class LitmusSource implements Source {
     }
 
     /**
-     * Adds notes on what is not judged or not shown in a program.
+     * Adds notes on what is not checked or not shown in a program.
      *
-     * @param isBeyondSpecification whether the specification does not judge the results of one of the program's
-     *     variants
+     * @param isBeyondSpecification whether the specification cannot predict the results of some variant of the program
      */
     private void noteLimits(Program program, boolean isBeyondSpecification) {
         if (isBeyondSpecification) {
@@ -102,6 +105,7 @@ final class LitmusSource implements Source {
                     program.uses(Arg.UNCHECKED) ? "this program" : "this race, only those of its calls in sequence";
             notes.add("unchecked: the specification does not judge the results, data and tags of " + scope);
         }
+        // The call "observe" reads the kernel's counters if its view is one of these two.
         if (program.calls().stream().anyMatch(call -> call.is(Arg.VIEW, "system") || call.is(Arg.VIEW, "thp"))) {
             notes.add("left out: the counters that observe reads; ask for one as in show 2:vmstat.pswpin");
         }
@@ -140,8 +144,8 @@ final class LitmusSource implements Source {
      */
     private void learnInjections(Litmus.Case testCase, InjectionCount job, JobResult result) {
         queue.finishPreparation();
-        // Keep the coverage of this job, although its other results are dropped. With a Journal, each instruction is
-        // reported only by the first job that ran it, so no later job would report this code again.
+        // Keep the coverage of this job, although its other results are dropped. If results are saved to disk (see
+        // Journal), only the first job that runs an instruction reports it. No later job would report this code again.
         results.coverage().or(result.coverage());
         long injected = result.statistics().get(Counter.INJECTED);
         if (result.statistics().sum(CounterGroup.NO_OUTCOME) > 0) {
@@ -155,7 +159,10 @@ final class LitmusSource implements Source {
         }
     }
 
-    /** Adds a profiled race. If its call did not return, plans a single run instead. */
+    /**
+     * Takes the result of a {@link Profiling}, and adds the variant to the {@link #races}. If the call did not return,
+     * no delays are known, so a single run is planned instead.
+     */
     private void learnPreemptionPoints(Litmus.Case testCase, Variant variant, JobResult result) {
         queue.finishPreparation();
         if (result.points().isEmpty()) {
@@ -167,12 +174,15 @@ final class LitmusSource implements Source {
         }
     }
 
-    /** Plans a leak check for each single run that has passed, and for each schedule that has shown something new. */
+    /**
+     * Records the results of runs. Plans a check for leaks of kernel memory for each single run that has passed, and
+     * for each schedule that has observed new values or run new kernel code.
+     */
     private void learnOutcomes(Litmus.Case testCase, Schedules job, JobResult result) {
         results.addJob(testCase, result);
         for (JobResult.Answered runs : result.answers()) {
             boolean showsSomethingNew = results.addRuns(testCase, job.variant(), runs);
-            // A job without delays is a single run. The count is 0 if the run has failed or ended early.
+            // A job without delays is a single run. count() counts only runs that have neither failed nor ended early.
             boolean isPassedSingleRun = job.delays().isEmpty() && runs.count() > 0;
             if (checksLeaks && (showsSomethingNew || isPassedSingleRun)) {
                 queue.addLeakCheck(testCase, runs.program());
@@ -185,7 +195,7 @@ final class LitmusSource implements Source {
         return races;
     }
 
-    /** Notes on the runs that were left out or are not judged. */
+    /** Notes for the report on what was left out or not checked. */
     Set<String> notes() {
         return notes;
     }

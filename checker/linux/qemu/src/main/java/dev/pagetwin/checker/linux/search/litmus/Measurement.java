@@ -21,17 +21,19 @@ import java.util.function.ToLongFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Measures what a call of a litmus test has cost or changed, such as its page faults or a vmstat counter; see
- * {@link CallMeasure}. Calls are numbered from 1.
+ * Measures what one system call of a test program has cost or changed, such as its page faults or a vmstat counter; see
+ * {@link CallMeasure}. The program has run already. Its calls are numbered from 1.
  *
- * <p>Some measures are in the trace of the run. The others need a reading before the call and one after it. A reading
- * takes time and drains the LRU batches, which would change the later calls. Runs repeat exactly, so each reading gets
- * a run of its own: the program up to that point, followed by an {@code observe} call.
+ * <p>Some measures are in the trace of that run. The others need a reading before the call and one after it. A reading
+ * takes time and drains the LRU batches, which would change the later calls. But the guest is deterministic, so each
+ * reading can have a run of its own: the program up to that point, followed by an {@code observe} call. The argument
+ * {@link Arg#VIEW} of that call says what it reads, such as the system's counters or the state of each page.
  */
 final class Measurement {
     private final Worker worker;
     private final Program program;
     private final Trace trace;
+    /** For each program that was run to read counters, the values of the counters by name. */
     private final Map<Program, Map<String, Long>> readings = new HashMap<>();
 
     Measurement(Worker worker, Program program, Trace trace) {
@@ -44,6 +46,7 @@ final class Measurement {
      * Returns one measure of a call, or {@link RunOutcome#UNKNOWN}.
      *
      * @param name the name of the counter, for the measures that read a counter
+     * @param call the number of the call
      */
     String value(CallMeasure measure, String name, int call) {
         return switch (measure) {
@@ -55,8 +58,11 @@ final class Measurement {
             case INSTRUCTIONS -> cost(call, Trace.Cost::instructions);
             case VMSTAT -> counterChange(call, "system", name);
             case SMAPS -> counterChange(call, "process", name);
-            case THP ->
-                counterChange(call, "thp", new Sizes(worker.kernels().features().pageSize()).resolveCounterName(name));
+            case THP -> {
+                // The name of a THP counter includes a folio size, which may depend on the kernel's page size.
+                Sizes sizes = new Sizes(worker.kernels().features().pageSize());
+                yield counterChange(call, "thp", sizes.resolveCounterName(name));
+            }
         };
     }
 
@@ -66,8 +72,8 @@ final class Measurement {
     }
 
     /**
-     * Counts the pages of the call's range that had content, and have another page frame after it. The count is unknown
-     * if a page was in swap, since it had no frame to compare with.
+     * Counts the pages that a call has copied: those in its range that had content before the call, and have another
+     * page frame after it. The count is unknown if a page was in swap, since it had no frame to compare with.
      */
     private String countCopiedPages(int call) {
         Call measured = program.calls().get(call - 1);
@@ -84,6 +90,7 @@ final class Measurement {
             if (page.hasSwapEntry() || page.order() < 0) {
                 return RunOutcome.UNKNOWN;
             }
+            // The flag "zero" marks the shared zero page.
             boolean hadContent = page.state().has("present") && !page.state().has("zero");
             if (hadContent && page.frameOrSwapEntry() != after.get(i).frameOrSwapEntry()) {
                 copies++;
@@ -92,9 +99,11 @@ final class Measurement {
         return Integer.toString(copies);
     }
 
+    /** Returns the pages that {@code observe} sees after the first {@code calls} calls of the program. */
     private List<ObservedPage> pagesAfter(int calls, Call observe) {
         Program reading = program.firstCalls(calls).followedBy(List.of(observe));
-        return ObservedPage.of(reading, run(reading), calls + 1);
+        int observeNumber = calls + 1;
+        return ObservedPage.of(reading, run(reading), observeNumber);
     }
 
     private Trace run(Program reading) {
@@ -103,7 +112,7 @@ final class Measurement {
         return outcome.trace();
     }
 
-    /** Returns by how much a call has changed a counter of an {@link Arg#VIEW}. */
+    /** Returns by how much a call has changed one of the counters that {@code observe} reads with this view. */
     private String counterChange(int call, String view, String counter) {
         Call observe = findObserveCall(call, view);
         if (observe == null) {
@@ -114,14 +123,19 @@ final class Measurement {
         return before == null || after == null ? RunOutcome.UNKNOWN : Long.toString(after - before);
     }
 
-    /** A call that reads a view: in the measured process or, if that exits, in another. Null if none is left. */
+    /**
+     * Returns an {@code observe} call that can run after the measured call. It runs in the same process or, if that
+     * process has exited, in the next one that is alive. Returns null if none is alive.
+     */
     private @Nullable Call findObserveCall(int call, String view) {
         int caller = program.calls().get(call - 1).mm();
         for (int i = 0; i < Memory.PROCESSES; i++) {
-            Call observe = Call.of(CallType.OBSERVE).with(Arg.VIEW, view).with(Arg.MM, (caller + i) % Memory.PROCESSES);
+            int process = (caller + i) % Memory.PROCESSES;
+            Call observe = Call.of(CallType.OBSERVE).with(Arg.VIEW, view).with(Arg.MM, process);
             Program reading = program.firstCalls(call).followedBy(List.of(observe));
-            // Drop the calls that the specification does not define, such as calls by a dead process.
-            if (reading.equals(reading.withoutUndefinedCalls())) {
+            // A call by a dead process is undefined, so the process is alive if no call has to be dropped.
+            boolean hasOnlyDefinedCalls = reading.equals(reading.withoutUndefinedCalls());
+            if (hasOnlyDefinedCalls) {
                 return observe;
             }
         }

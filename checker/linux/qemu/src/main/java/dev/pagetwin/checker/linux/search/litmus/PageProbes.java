@@ -11,9 +11,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Collects the facts about the pages that one {@code observe} call of a litmus test has seen. A <em>fact</em> is a name
- * with a value, such as a page flag. The call reads most facts from procfs. Two kinds need further runs of the program,
- * which are made only if the test names such a fact:
+ * Collects the facts about the pages that a test program has examined with one {@code observe} call. A <em>fact</em> is
+ * a named property with a value, such as a page flag. The call reads most facts from procfs. Two kinds of fact need
+ * <em>probing</em>: the program runs again, with other calls in place of {@code observe}. That is done only if the test
+ * asks for such a fact.
  *
  * <ul>
  *   <li>{@link FrameProbe} finds the flags of a page frame that is cached, but not mapped.
@@ -22,7 +23,7 @@ import java.util.Set;
  */
 final class PageProbes {
 
-    /** The pages that one run probes, with at most two calls each. */
+    /** The most pages that one further run probes. Each page adds up to two calls to the program. */
     private static final int PAGES_PER_RUN = 512;
 
     private final ProbeRuns runs;
@@ -32,8 +33,9 @@ final class PageProbes {
     /**
      * Prepares to probe the pages of one {@code observe} call.
      *
-     * @param callsAtSnapshot how many calls the run had made at the snapshot that it started from, or 0
-     * @param observeNumber the number of that call, counted from 1
+     * @param callsAtSnapshot if the test's run started from a snapshot of the VM, how many of the program's calls had
+     *     been made before that snapshot; else 0
+     * @param observeNumber the number of the {@code observe} call, counted from 1
      */
     PageProbes(Worker worker, Program program, int callsAtSnapshot, int observeNumber) {
         this.runs = new ProbeRuns(worker, program, callsAtSnapshot, observeNumber);
@@ -42,15 +44,15 @@ final class PageProbes {
     /**
      * Returns the facts of each page that the call has observed in a trace.
      *
-     * @param named the facts that the test names. If the trace lacks one of them, the page is probed for it.
+     * @param named the names of the facts that the test asks for. If the trace lacks one of them, the page is probed.
      */
     List<Map<String, String>> read(Trace trace, Set<String> named) {
         List<ObservedPage> pages = ObservedPage.of(runs.program(), trace, runs.observeNumber());
         boolean wantsSlotFacts = named.contains(RunOutcome.SAVED_TAGS) || named.contains(RunOutcome.SWAP_COUNT);
         for (int firstIndex = 0; firstIndex < pages.size(); firstIndex += PAGES_PER_RUN) {
             List<ObservedPage> batch = pages.subList(firstIndex, Math.min(pages.size(), firstIndex + PAGES_PER_RUN));
-            // Probe for an unmapped frame if the test names one of its unknown facts. The slot facts of a page of the
-            // program's file also need the frame, which tells whether the page is in the page cache.
+            // Look for a page's unmapped frame if a fact that the test asks for is unknown. The slot facts need the
+            // frame too if the page may belong to a file: a page that is in the page cache has not been swapped out.
             List<ObservedPage> needingFrame = batch.stream()
                     .filter(ObservedPage::mayHaveUnmappedFrame)
                     .filter(page -> hasUnknownFact(page, named) || (wantsSlotFacts && page.mayBeOnlyInFile()))

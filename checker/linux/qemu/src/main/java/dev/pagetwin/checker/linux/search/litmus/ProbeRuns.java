@@ -12,32 +12,36 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs a program of a litmus test again up to one of its {@code observe} calls, and then makes other calls in its
- * place, the <em>probes</em>. The guest is deterministic, so the probes find the pages as the test's own run did.
- * {@link FrameProbe} and {@link SlotProbe} use such runs to learn what the {@code observe} call could not read.
+ * Runs a test program again, to learn more about the pages that one of its {@code observe} calls has examined. The
+ * program runs up to that call, and other calls, the <em>probes</em>, are then made instead of it. The guest is
+ * deterministic, so the probes find the pages in the same state as the original run did. {@link FrameProbe} and
+ * {@link SlotProbe} use this class.
  *
- * @param program the program of the test's own run
- * @param callsAtSnapshot how many calls that run had made at the snapshot that it started from; 0 if it used no
- *     snapshot
+ * @param program the program of the original run
+ * @param callsAtSnapshot if the original run started from a snapshot of the VM, how many of the program's calls had
+ *     been made before that snapshot; else 0
  * @param observeNumber the number of the {@code observe} call, counted from 1. The first probe takes this number
  */
 record ProbeRuns(Worker worker, Program program, int callsAtSnapshot, int observeNumber) {
     /**
-     * Runs the program again up to the {@code observe} call, and then the probes in its place. The probes are not the
-     * user's calls, so only a crash is reported as a failure.
+     * Runs the program again up to the {@code observe} call, and then makes the probes. The user did not write the
+     * probes, so their results are not checked, and only a crash is reported as a failure.
      */
     Outcome run(Runner runner, List<Call> probes) {
         Program probing = program.firstCalls(observeNumber - 1).followedBy(probes);
-        // If the test's own run started from a snapshot, this run must too, since a snapshot can change how a race
-        // ends.
-        boolean startedFromSnapshot = callsAtSnapshot != 0 && observeNumber > callsAtSnapshot;
-        // Run the calls up to the snapshot, or restore the snapshot if it exists already.
-        boolean isAtSnapshot = startedFromSnapshot
-                && runner.pauseAfter(/* earlier= */ null, program.firstCalls(callsAtSnapshot))
-                        .isPaused();
+        // Saving a snapshot can change how a race ends. So if the original run had a snapshot before the observe call,
+        // this run needs the same snapshot.
+        boolean needsSnapshot = callsAtSnapshot != 0 && observeNumber > callsAtSnapshot;
+        boolean isAtSnapshot = false;
+        if (needsSnapshot) {
+            // Run the calls up to the snapshot, or restore the snapshot if it exists already.
+            Outcome upToSnapshot = runner.pauseAfter(/* earlier= */ null, program.firstCalls(callsAtSnapshot));
+            isAtSnapshot = upToSnapshot.isPaused();
+        }
         if (!isAtSnapshot) {
             runner.reset(program.setup());
         }
+        // Make the calls that have not been made yet. After a reset, those are all calls.
         Outcome outcome = runner.resume(probing, /* unchecked= */ true);
         if (outcome.hasCrashed()) {
             worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
@@ -59,7 +63,7 @@ record ProbeRuns(Worker worker, Program program, int callsAtSnapshot, int observ
         return page.call(CallType.OBSERVE).with(Arg.VIEW, "each");
     }
 
-    /** Whether a further run has found a page as the test's own run did. */
+    /** Whether a page has the same pagemap bits and mincore() result in a further run as in the original run. */
     static boolean isUnchangedInRerun(ObservedPage page, ObservedPage reobserved) {
         return page.state().pagemap() == reobserved.state().pagemap()
                 && page.state().resident() == reobserved.state().resident();

@@ -15,8 +15,8 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Rearranges a race of a litmus test so that each of its calls is preempted in turn. Take a race in which the second
- * thread's calls B and C preempt A. It has three variants:
+ * Rearranges a race in a test program so that each of the racing calls is preempted in turn. Take a race in which one
+ * thread makes the call A, and a second thread preempts it with the calls B and C. The race has three variants:
  *
  * <ol>
  *   <li>B and C preempt A, as written.
@@ -31,8 +31,8 @@ final class RaceVariants {
 
     /**
      * Returns the variants of the race whose first call is at index {@code first}. Each variant preempts one of the
-     * racing calls, on a guest with either one CPU or two. A line is added to {@code notes} for each variant
-     * that cannot run.
+     * racing calls. If the kernel supports two CPUs, each variant also comes in a form for two CPUs. A line is added to
+     * {@code notes} for each variant that cannot run.
      */
     static List<Variant> allOf(Program program, int first, Capabilities kernel, Set<String> notes) {
         // race=N on a call means that it races against the N calls that follow it.
@@ -64,7 +64,8 @@ final class RaceVariants {
      * Returns one variant. Returns null if the executor, the program in the guest that makes the calls, cannot run it.
      *
      * @param first the index of the race's first call
-     * @param preemptedCall 0 for the race as written; n if its first call preempts the n-th call of the second thread
+     * @param preemptedCall the position of the preempted call within the race. In the example above, it is 0 for A, 1
+     *     for B and 2 for C
      */
     static @Nullable Variant of(Program written, int first, int preemptedCall, int cpus, Capabilities kernel) {
         List<Call> calls = new ArrayList<>(written.calls());
@@ -72,18 +73,20 @@ final class RaceVariants {
         List<Integer> writtenIndexes =
                 new ArrayList<>(IntStream.range(0, calls.size()).boxed().toList());
         if (preemptedCall > 0) {
-            // Move the first call behind its victim, and let the victim begin the race.
+            // Move A behind the call that it is to preempt, the victim: A B C becomes B A C or B C A. The victim then
+            // races against the one call that follows it. A value of 0 removes an argument that no longer applies.
             Call preempting = calls.remove(first).with(Arg.RACE, 0).with(Arg.DELAY, 0);
             int victim = first + preemptedCall - 1;
             calls.set(
                     victim,
                     calls.get(victim).with(Arg.RACE, 1).with(Arg.RESUME, 0).with(Arg.RESUME_FLUSH, 0));
             calls.add(victim + 1, preempting);
-            writtenIndexes.add(first + preemptedCall, writtenIndexes.remove(first));
+            Integer indexOfPreempting = writtenIndexes.remove(first);
+            writtenIndexes.add(victim + 1, indexOfPreempting);
         }
         calls.add(first, drainLruBatches(written, calls.get(first).mm(), kernel));
         writtenIndexes.add(first, Program.NO_CALL);
-        // A program with a race begins with the calls that create the second thread.
+        // A program with a race must begin with FIRST_RACE, an empty race that creates the second thread.
         int addedCalls = written.uses(Arg.RACE) ? Race.FIRST_RACE.size() : 0;
         Program program = Variant.runnableFormOrNull(
                 new Program(written.setup().with(Arg.CPUS, cpus), Race.FIRST_RACE.subList(0, addedCalls))
@@ -92,17 +95,19 @@ final class RaceVariants {
         List<Integer> callNumbers = IntStream.range(0, written.calls().size())
                 .mapToObj(i -> addedCalls + writtenIndexes.indexOf(i) + 1)
                 .toList();
-        return program == null ? null : new Variant(program, callNumbers, callNumbers.get(first + preemptedCall) - 1);
+        int preemptedIndex = callNumbers.get(first + preemptedCall) - 1;
+        return program == null ? null : new Variant(program, callNumbers, preemptedIndex);
     }
 
     /**
-     * Returns a call that drains the LRU batches, since reclaim and migration do not see the pages in them. If possible
-     * this is move_pages() on an unused page, which drains them even for a hole. Otherwise it is a read of the
-     * counters.
+     * Returns a call that drains the LRU batches, since reclaim and migration do not see the pages in them. If
+     * possible, this is move_pages() on a page that the program does not use; Linux drains the batches even if nothing
+     * is mapped there. Otherwise it is a read of the system's counters, which drains the batches too.
      */
     private static Call drainLruBatches(Program program, int mm, Capabilities kernel) {
         int lastPage = program.setup().get(Arg.PAGES) - 1;
         Call migrate = Call.of(CallType.MIGRATE).with(Arg.VA, lastPage);
+        // A mapping with Arg.WIDE extends for 4 GiB, and so includes the last page.
         boolean lastPageIsUnused =
                 !program.uses(Arg.WIDE) && program.calls().stream().allMatch(call -> call.pagesNeeded() <= lastPage);
         if (lastPageIsUnused && kernel.missingFeatureFor(program.setup(), migrate) == null) {
