@@ -16,8 +16,12 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
- * Finds the settings of one program that had no effect, for {@link IneffectiveSettings}. The settings are the arguments
- * of the program's {@code setup} line, and {@code setup.has(arg)} means that one is not at its default.
+ * Finds the settings of a test program that had no effect, so that {@link IneffectiveSettings} can tell the user. The
+ * settings are the arguments of the program's {@code setup} line. {@code setup.has(arg)} is true if a setting differs
+ * from its default.
+ *
+ * <p>Each program has one file, which its calls can map, read and write. The file is in shmem, unless the setting
+ * {@code FILE} puts it on a disk.
  *
  * <p>Some settings are judged by the program's calls alone: {@code cpus=2} is useless if no call races. For the others,
  * the program runs again, and the kernel's event counters are read after it: {@code zswap=yes} was useless if
@@ -27,6 +31,7 @@ final class SettingEffects {
     /** The calls that show that a test means to swap. */
     private static final Set<CallType> PAGING_OUT = EnumSet.of(CallType.PAGEOUT, CallType.PROCESS_MADVISE);
 
+    /** The calls that allocate the file's pages without a page fault. */
     private static final Set<CallType> FILLING_THE_FILE = EnumSet.of(CallType.FALLOCATE, CallType.FILE_WRITE);
 
     /** The settings whose effect only the kernel's event counters can show. */
@@ -49,6 +54,7 @@ final class SettingEffects {
      * Returns the ineffective settings of this program, each with the reason.
      *
      * @param namesSwap whether the test names a swap device itself
+     * @param runner runs the program again, if the kernel's counters are needed
      */
     Map<Arg, String> findIneffective(boolean namesSwap, Runner runner) {
         checkCalls();
@@ -95,7 +101,8 @@ final class SettingEffects {
         if (call.type() == CallType.MMAP) {
             return call.is(Arg.MAP, "shared") || call.is(Arg.MAP, "private");
         }
-        return call.type().takes(Arg.OFF) || call.type().text().startsWith("file.") || call.is(Arg.VIEW, "file");
+        boolean takesFileOffset = call.type().takes(Arg.OFF);
+        return takesFileOffset || call.type().text().startsWith("file.") || call.is(Arg.VIEW, "file");
     }
 
     /** Checks the settings of swap and reclaim against the kernel's counters. */
@@ -104,11 +111,12 @@ final class SettingEffects {
         if (meansToSwap && !swapped.getAsBoolean()) {
             reasonsBySetting.put(Arg.SWAP, "the swap device saw no I/O" + whyNoIo(events));
         }
-        // SLOW_IO slows only asynchronous I/O: that of a file on a disk, or of a swap device that is not in RAM.
-        boolean synchronous = setup.is(Arg.SWAP, "zram") || setup.is(Arg.SWAP, "brd") || setup.is(Arg.SWAP, "one-slot");
+        // SLOW_IO slows only asynchronous I/O. A file on a disk has such I/O, and so has a swap device, unless it is in
+        // RAM. The device "one-slot" is a zram.
+        boolean swapIsInRam = setup.is(Arg.SWAP, "zram") || setup.is(Arg.SWAP, "brd") || setup.is(Arg.SWAP, "one-slot");
         markIneffectiveUnless(
                 Arg.SLOW_IO,
-                () -> setup.has(Arg.FILE) || (!synchronous && swapped.getAsBoolean()),
+                () -> setup.has(Arg.FILE) || (!swapIsInRam && swapped.getAsBoolean()),
                 "no I/O was asynchronous");
         markIneffectiveUnless(Arg.IO_ERRORS, swapped, "the swap device saw no I/O");
         markIneffectiveUnless(Arg.ZSWAP, () -> events.inVmstat("zswpout"), "zswap stored no page");
@@ -123,7 +131,7 @@ final class SettingEffects {
         }
     }
 
-    /** Returns the end of the sentence that the swap device saw no I/O: the cause, if the counters show one. */
+    /** Returns the text to append to "the swap device saw no I/O": the cause, or "" if the counters show none. */
     private static String whyNoIo(EventCounts events) {
         if (events.inVmstat("swpout_zero")) {
             return ". Linux writes no page of zeros, even with tags, so store data first";
@@ -137,13 +145,16 @@ final class SettingEffects {
         IntPredicate wasAllocated = folioOrder -> hasAllocatedFolio(events, folioOrder, pmdOrder);
         // The setting SMALLER also enables the orders below the given order.
         BooleanSupplier smallerWasAllocated = () -> IntStream.range(1, order).anyMatch(wasAllocated);
-        // The kernel has the per-order counter shmem_alloc since Linux 6.11. Without it, the counters cannot tell
-        // whether a folio smaller than a PMD was allocated, so a setting that asks for one is not judged.
-        if (!events.counts(order, "shmem_alloc") && (order < pmdOrder || setup.has(Arg.SMALLER))) {
+        // Folios smaller than a PMD show only in per-order counters. The counter shmem_alloc exists only since Linux
+        // 6.11, so on older kernels such folios cannot be judged.
+        boolean hasShmemCounter = events.counts(order, "shmem_alloc");
+        boolean enablesOrderBelowPmd = order < pmdOrder || setup.has(Arg.SMALLER);
+        if (enablesOrderBelowPmd && !hasShmemCounter) {
             return;
         }
-        // Without FILE, the program's file is shmem. A test that fills the file means the file to get the large folios.
-        if (order < pmdOrder && !setup.has(Arg.FILE) && hasCallOf(FILLING_THE_FILE)) {
+        // If a test fills a shmem file, its author expects the large folios in that file.
+        boolean fillsShmemFile = !setup.has(Arg.FILE) && hasCallOf(FILLING_THE_FILE);
+        if (order < pmdOrder && fillsShmemFile) {
             markIneffectiveUnless(
                     Arg.ORDER,
                     () -> events.forOrder(order, "shmem_alloc"),

@@ -20,10 +20,12 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Finds the swap count and the saved MTE tags of the swap slots of observed pages, for {@link PageProbes}. User space
- * cannot see these, so pagetwin's QEMU plugin reads them from the kernel's memory.
+ * Finds two values for each page that a litmus test has observed: the swap count of the page's swap slot, and whether
+ * MTE tags are saved for that slot. User space cannot see these values. So this class runs the test's program again,
+ * and pagetwin's QEMU plugin reads them from the kernel's memory.
  *
- * @param factsByPage returns the mutable facts of a page: the value of each fact by its name
+ * @param runs runs the program again up to its {@code observe} call, and makes other calls in place of that call
+ * @param factsByPage gives the map into which a page's results go. It maps the name of a value to the value
  */
 record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> factsByPage) {
     /**
@@ -32,14 +34,14 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
     private static final Call AWAIT_DAEMONS = Call.parse("sleep wait=200000");
 
     /**
-     * Sets the facts about swap slots. A page that cannot have a slot gets no saved tags and a swap count of 0. For a
-     * page with a slot the plugin is asked, if it can read this kernel's slots. Other pages stay unknown.
+     * Sets the two values for each page. A page that cannot have a slot gets "no saved tags" and a swap count of 0. All
+     * other pages start as unknown. The plugin then fills in those that are known to have a slot, if it can.
      */
     void readSlots(List<ObservedPage> pages) {
         List<ObservedPage> withSlot = new ArrayList<>();
         for (ObservedPage page : pages) {
             boolean hasSlot = page.hasSwapEntry() || page.state().has("swapcache");
-            // A negative order means that the kernel has no pagemap and kpageflags, so nothing is known of the page.
+            // The order is negative if the kernel lacks pagemap and kpageflags. Then nothing is known about the page.
             boolean isUnknown = page.order() < 0;
             boolean mayHaveSlot = hasSlot || isUnknown || mayBeSwappedShmem(page);
             factsOf(page).put(RunOutcome.SAVED_TAGS, mayHaveSlot ? RunOutcome.UNKNOWN : RunOutcome.NO);
@@ -58,8 +60,8 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
     /** Reads the slots in a VM whose plugin can read the kernel's state. Does nothing if this kernel has no such VM. */
     private void readSlotsInSuitableVm(List<ObservedPage> withSlot) {
         Runner usualRunner = runs.worker().tested().runner();
-        // Get an image of the same kernel for VMs in which the plugin reads the kernel's state. The plugin must know
-        // the layout of the kernel's structures; if the image has no layout, it is taken from the kernel's BTF.
+        // An image describes how to boot a VM. Get one for the same kernel, with the plugin set to read kernel memory.
+        // The plugin needs the layout of the kernel's structures. If that is not known yet, it comes from the BTF.
         Vm.Image image = usualRunner.image().readingState(() -> readLayoutFromBtf(usualRunner));
         if (!image.reads(Layout.Part.SWAP_SLOTS)) {
             return;
@@ -68,8 +70,8 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
         if (image == usualRunner.image()) {
             readSlotsWithPlugin(withSlot, usualRunner);
         } else {
-            try (Runner reading = new Runner(image)) {
-                readSlotsWithPlugin(withSlot, reading);
+            try (Runner secondRunner = new Runner(image)) {
+                readSlotsWithPlugin(withSlot, secondRunner);
             }
         }
     }
@@ -82,7 +84,7 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
         try {
             return runner.image().remembered(Layout.class, () -> StockLayout.read(runner));
         } catch (Unsupported e) {
-            // The facts then stay unknown, and the report says so.
+            // The values then stay unknown, and the report says so.
             return Layout.NONE;
         }
     }
@@ -92,24 +94,26 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
      * repeated with a sleep first.
      */
     private void readSlotsWithPlugin(List<ObservedPage> pages, Runner runner) {
-        List<Call> probes =
+        // One observe call for each page. These calls replace the test's own observe call.
+        List<Call> calls =
                 new ArrayList<>(pages.stream().map(ProbeRuns::observe).toList());
-        Outcome outcome = runs.run(runner, probes);
-        // The trace has the plugin's readings by the number of the call.
-        int firstProbeNumber = runs.observeNumber();
-        if (!outcome.trace().states().containsKey(firstProbeNumber)) {
-            probes.add(0, AWAIT_DAEMONS.with(Arg.MM, pages.get(0).state().mm()));
-            outcome = runs.run(runner, probes);
-            firstProbeNumber++;
+        Outcome outcome = runs.run(runner, calls);
+        // states() maps the number of a call to the kernel state that the plugin has read at that call.
+        int firstObserveNumber = runs.observeNumber();
+        if (!outcome.trace().states().containsKey(firstObserveNumber)) {
+            // The process that sleeps (MM) is the one that observes the first page.
+            calls.add(0, AWAIT_DAEMONS.with(Arg.MM, pages.get(0).state().mm()));
+            outcome = runs.run(runner, calls);
+            firstObserveNumber++;
         }
         List<ObservedPage> reobserved = runs.pagesOf(outcome);
         for (int i = 0; i < reobserved.size(); i++) {
             ObservedPage page = reobserved.get(i);
-            GuestState state = outcome.trace().states().get(firstProbeNumber + i);
+            GuestState state = outcome.trace().states().get(firstObserveNumber + i);
             if (state == null) {
                 continue;
             }
-            // Find the page in the plugin's reading. The descriptor is the raw value of the page's PTE.
+            // Find the page in that kernel state. The descriptor is the raw value of the page's PTE.
             AbstractPage found = GuestPages.find(
                     state, page.state(), page.descriptor(), runner.vm().pageSize());
             if (found != null && ProbeRuns.isUnchangedInRerun(pages.get(i), page)) {
@@ -132,6 +136,7 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
         // The program's file is shmem unless the setup asks for a file on a disk or for hugetlb.
         boolean fileIsShmem =
                 !runs.program().setup().has(Arg.FILE) && !runs.program().setup().has(Arg.HUGETLB);
+        // mincore() calls a page resident also if it is in the swap cache, so exclude that case.
         boolean inPageCache = page.state().has("resident")
                 && RunOutcome.NO.equals(factsOf(page).get("swapcache"));
         return fileIsShmem && page.mayBeOnlyInFile() && !inPageCache && mayHaveReclaimedFile();
@@ -143,11 +148,11 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
      * <ul>
      *   <li>the program has a memory limit; or
      *   <li>it asks for a larger guest, as it does for hibernation; or
-     *   <li>after its first use of the file, it makes a call such as reclaim, whose effect a process cannot see.
+     *   <li>after its first use of the file, it makes a call that leaves all data and VMAs as they are. The calls that
+     *       reclaim pages are of this kind.
      * </ul>
      */
     private boolean mayHaveReclaimedFile() {
-        // An "invisible" call leaves all data and VMAs as they are. That includes the calls that reclaim pages.
         return runs.program().uses(Arg.LIMIT)
                 || runs.program().uses(Arg.RAM)
                 || runs.program().firstCalls(runs.observeNumber()).calls().stream()

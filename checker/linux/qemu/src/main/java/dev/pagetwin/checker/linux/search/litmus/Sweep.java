@@ -29,13 +29,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Runs a litmus test on one kernel, and holds its results, which are one {@link Column} of the report's table. A litmus
- * test has several cases, each a short program. The <em>outcome</em> of a run, a {@link RunOutcome}, is the set of
- * values that the test asks to see.
+ * Runs a litmus test on one kernel, and holds the results. They form one {@link Column} of the report's table.
  *
- * <p>{@link #run} lets {@link SweepPhases} run each case. A race with {@code delay=*} runs many times, with its call
- * preempted after another number of instructions each time. To compare two kernels, a caller runs a sweep on each, and
- * then calls:
+ * <p>A litmus test has several <em>cases</em>, each a short program. The <em>outcome</em> of a run, a
+ * {@link RunOutcome}, is the values that the test asks to see. A case may have a race, in which one call is preempted
+ * after some number of instructions, the <em>delay</em>. With {@code delay=*}, the case runs with many different
+ * delays.
+ *
+ * <p>To compare two kernels, a caller creates a sweep for each, calls {@link #run} on both, and then calls:
  *
  * <ol>
  *   <li>{@link #lookForOutcomesOf}, to search for the outcomes that only the other kernel has shown; and
@@ -49,7 +50,7 @@ public final class Sweep implements Column {
      * true from {@link #shouldStop}.
      */
     public interface Listener extends Stop, Progress {
-        /** Takes each result, to judge its failures. */
+        /** Receives the result of each job, which is a batch of runs, and judges the failures in it. */
         void take(JobResult result);
 
         /** Whether the user has interrupted the sweep. False if the sweep has ended because of a failure. */
@@ -69,7 +70,7 @@ public final class Sweep implements Column {
     private final Listener listener;
     private final LitmusResults results = new LitmusResults();
     private final SweepPhases phases;
-    /** The cases whose differences from the base, the kernel without the patch, are only noise. */
+    /** The cases whose outcomes differ from those of the unpatched kernel only by noise. */
     private final Set<Litmus.Case> noisyCases = new HashSet<>();
 
     private List<Litmus.Case> cases = List.of();
@@ -77,6 +78,7 @@ public final class Sweep implements Column {
     /**
      * Prepares a sweep. Nothing runs before {@link #run}.
      *
+     * @param engine runs the sweep's jobs
      * @param runner runs programs on the same kernel as {@code engine}
      * @param checksLeaks whether runs are also checked for leaks of kernel memory
      */
@@ -98,7 +100,10 @@ public final class Sweep implements Column {
         phases.run(testCases, exhaustive);
     }
 
-    /** Whether the budget has left out some of the delays that hit shared accesses and unlocks. */
+    /**
+     * Whether the limit on work has left out some of the most promising delays. These delays preempt a call where it
+     * accesses shared kernel memory or releases a lock.
+     */
     public boolean exceedsBudget() {
         return phases.exceedsBudget();
     }
@@ -111,10 +116,11 @@ public final class Sweep implements Column {
      */
     public void lookForOutcomesOf(Sweep other) {
         for (SweptRace race : phases.races()) {
-            // A case may have several variants of its race, which differ in the preempted call and the number of CPUs.
+            // A case runs in several variants, which differ in the preempted call and the number of CPUs. A delay
+            // applies only to its own variant. tallies() maps each outcome to the first run that had it.
             other.runsOf(race.testCase()).tallies().forEach((outcome, firstRun) -> {
-                boolean isFromSameRace = firstRun.variant().equals(race.variant());
-                if (isFromSameRace && !runsOf(race.testCase()).hasIgnoringMeasures(outcome)) {
+                boolean isFromSameVariant = firstRun.variant().equals(race.variant());
+                if (isFromSameVariant && !runsOf(race.testCase()).hasIgnoringMeasures(outcome)) {
                     phases.runDelaysAround(race, firstRun.delay());
                 }
             });
@@ -125,6 +131,7 @@ public final class Sweep implements Column {
      * Finds the cases whose outcomes differ from those of the unpatched kernel only by noise. The report's table does
      * not compare these cases.
      *
+     * @param base the sweep of the unpatched kernel
      * @throws GuestException if QEMU fails
      */
     public void findNoiseAgainst(Sweep base) {
@@ -133,17 +140,18 @@ public final class Sweep implements Column {
 
     private void findNoisyCases(Sweep base) {
         for (Litmus.Case testCase : cases) {
-            // The behaviours are the distinct outcomes, without measurements such as costs and counters.
-            List<RunOutcome> ownBehaviours = runsOf(testCase).outcomesWithoutMeasures();
-            List<RunOutcome> baseBehaviours = base.runsOf(testCase).outcomesWithoutMeasures();
-            // A case with a fixed delay or fail-nth is not comparable: the number hits another place in each build.
+            // Measurements, such as costs and counters, are left out of the comparison.
+            List<RunOutcome> ownOutcomes = runsOf(testCase).outcomesWithoutMeasures();
+            List<RunOutcome> baseOutcomes = base.runsOf(testCase).outcomesWithoutMeasures();
+            // A case cannot be compared if it fixes a delay, or which allocation fails. The same number would mean a
+            // different place in each build of the kernel.
             boolean comparable =
                     testCase.isComparableAcrossBuilds() && isComplete(testCase) && base.isComplete(testCase);
-            if (comparable && !Set.copyOf(ownBehaviours).equals(Set.copyOf(baseBehaviours))) {
+            if (comparable && !Set.copyOf(ownOutcomes).equals(Set.copyOf(baseOutcomes))) {
                 listener.at("confirming differences", /* steps= */ 0, /* max= */ 0);
                 // The difference is noise if it lies only in values that vary between runs on the same kernel.
                 boolean isNoise = new UnsteadyFacts(testCase, runner, base.runner)
-                        .explainDifference(ownBehaviours, baseBehaviours, listener);
+                        .explainDifference(ownOutcomes, baseOutcomes, listener);
                 if (isNoise) {
                     noisyCases.add(testCase);
                 }
@@ -168,8 +176,8 @@ public final class Sweep implements Column {
     }
 
     /**
-     * Describes the first run that had an outcome, by listing its calls that race, have an injected failure, or are
-     * killed. Returns the empty string if no run had the outcome.
+     * Describes the first run that had the given outcome, by listing its calls that race, have an injected failure, or
+     * are killed. Returns the empty string if no run had that outcome.
      */
     @Override
     public String describeRun(Litmus.Case testCase, RunOutcome outcome) {
@@ -177,8 +185,8 @@ public final class Sweep implements Column {
         if (first == null) {
             return "";
         }
-        // A run's program may add or reorder calls. numbers() gives the position of each of the case's calls in that
-        // program, counted from 1.
+        // The program that ran may have added or reordered calls. callNumbers() gives the position of each of the
+        // case's calls in that program, counted from 1.
         return first.variant().callNumbers().stream()
                 .map(number -> first.program().calls().get(number - 1))
                 .filter(call -> call.has(Arg.FAIL_NTH) || call.has(Arg.RACE) || call.has(Arg.KILL))

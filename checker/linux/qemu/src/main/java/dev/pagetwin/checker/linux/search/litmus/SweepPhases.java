@@ -14,14 +14,15 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Chooses and runs the programs of a {@link Sweep}. A race with {@code delay=*} runs many times, and each time its call
- * is preempted after another number of instructions, the <em>delay</em>. {@link #run} has three phases:
+ * Chooses and runs the programs of a litmus test, for a {@link Sweep}. The test has several cases, each a short
+ * program. A case may have a race, in which one call is preempted after some number of instructions, the
+ * <em>delay</em>. With {@code delay=*}, the race runs with many different delays. {@link #run} has three phases:
  *
  * <ol>
- *   <li>Run the cases that have no such race. For each race, find where its call can be preempted.
- *   <li>Run each race with the delays most likely to show a bug. These preempt the call where it accesses shared kernel
- *       memory or releases a lock.
- *   <li>Run each race with the other delays, or with a sample of them.
+ *   <li>Run the cases without {@code delay=*}. Profile each race that has it, to find where its call can be preempted.
+ *   <li>Run each race with its <em>likely</em> delays, which are the most likely to show a bug. They preempt the call
+ *       where it accesses shared kernel memory or releases a lock. A budget limits how many of them are tried.
+ *   <li>Run each race with a sample of the other delays.
  * </ol>
  */
 final class SweepPhases {
@@ -34,7 +35,7 @@ final class SweepPhases {
     private final LitmusResults results;
     private final SweepProgress progress;
 
-    /** Plans the jobs, and adds their outcomes to {@link #results}. */
+    /** Turns cases and delays into jobs, each a batch of runs. Adds the results of the jobs to {@link #results}. */
     private final LitmusSource source;
 
     /** The sentence of the report that says which delays were tried. Each finished phase replaces it. */
@@ -58,7 +59,7 @@ final class SweepPhases {
         this.source = new LitmusSource(kernel, results, progress, checksLeaks);
     }
 
-    /** Runs the three phases. With {@code exhaustive}, every delay is tried. */
+    /** Runs the three phases. With {@code exhaustive}, every delay is tried: there is no budget and no sampling. */
     void run(List<Litmus.Case> cases, boolean exhaustive) {
         runCasesAndProfileRaces(cases);
         runLikelyDelays(exhaustive);
@@ -67,7 +68,8 @@ final class SweepPhases {
 
     private void runCasesAndProfileRaces(List<Litmus.Case> cases) {
         cases.forEach(source::addCase);
-        // If no case has delay=* or fail-nth=*, the total number of runs is known already.
+        // A case runs many times only if it tries all delays (delay=*) or fails each allocation in turn (fail-nth=*).
+        // If no case does, the total number of runs is known already.
         boolean eachCaseRunsOnce = cases.stream()
                 .allMatch(testCase ->
                         testCase.sweptDelayCall() == Program.NO_CALL && testCase.sweptFailureCall() == Program.NO_CALL);
@@ -77,8 +79,9 @@ final class SweepPhases {
         runJobs();
     }
 
-    /** Runs the second phase. The races are profiled by now, so this also computes the total number of runs. */
+    /** Runs the second phase. Also tells the progress display how many runs all three phases will have made. */
     private void runLikelyDelays(boolean exhaustive) {
+        // Start with the runs of the first phase.
         progress.setPlannedRuns(results.runs());
         for (SweptRace race : source.races()) {
             long likelyWithinBudget = race.likelyDelays(exhaustive).count();
@@ -88,14 +91,16 @@ final class SweepPhases {
                     likelyWithinBudget + race.otherDelays(exhaustive).count());
             source.addSchedules(race, race.likelyDelays(exhaustive));
         }
-        if (runJobs()) {
+        boolean finished = runJobs();
+        if (finished) {
             delaysDescription = describeLikelyDelays();
         }
     }
 
     private void runOtherDelays(boolean exhaustive) {
         source.races().forEach(race -> source.addSchedules(race, race.otherDelays(exhaustive)));
-        if (runJobs()) {
+        boolean finished = runJobs();
+        if (finished) {
             delaysDescription = describeAllDelays(exhaustive);
         }
     }
@@ -138,9 +143,12 @@ final class SweepPhases {
         if (exceedsBudget()) {
             return "the budget left out " + Phrases.count(delaysLeftOut, "schedule") + " at shared accesses or unlocks";
         }
-        if (source.races().stream().allMatch(race -> race.points().complete())) {
+        boolean knowsAllSharedAccesses =
+                source.races().stream().allMatch(race -> race.points().complete());
+        if (knowsAllSharedAccesses) {
             return "swept every shared access";
         }
+        // A footprint is the memory that a call accesses. Recording it needs a kernel built from a source tree.
         boolean cannotRecordAccesses = runner.image().recordingFootprints() == null;
         return cannotRecordAccesses
                 ? "swept the unlocks; shared accesses need --tree"

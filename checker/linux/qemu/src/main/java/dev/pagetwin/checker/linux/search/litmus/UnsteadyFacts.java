@@ -23,55 +23,72 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Decides whether the different outcomes of a litmus case on two kernels are only {@link Noise}. The case is repeated
- * on each kernel with {@link Disturbance}s, which change its start time or its page frames. A fact that varies among
- * the runs on one kernel is <em>unsteady</em>. If the two kernels agree in all other facts, the difference is noise.
+ * Decides whether a litmus test's program behaves differently on two kernels only by chance.
+ *
+ * <p>A <em>fact</em> is one value that a run shows, such as the result of a call, and an <em>outcome</em> is all facts
+ * of a run. This class repeats the program on each kernel with {@link Disturbance}s, which make it start later and get
+ * other page frames. A fact that varies among the runs on one kernel is <em>unsteady</em>. If the two kernels agree in
+ * all other facts, their difference is only noise.
  */
 final class UnsteadyFacts {
-    /** A kernel, and the outcomes that the case has had on it here. */
+    /** A kernel, and the outcomes of the runs that this class has made on it. */
     private record KernelOutcomes(Runner runner, List<RunOutcome> outcomes) {}
 
     private final Program program;
+
+    /** Maps the calls of {@link #program} to the lines of the test's file, where one line may stand for several. */
     private final AnyChoice choice;
+
     private final List<KernelOutcomes> kernels;
     private final Set<Fact> unsteadyFacts = new HashSet<>();
 
+    /** Prepares to compare a patched kernel with {@code base}, the kernel without the patch. */
     UnsteadyFacts(Litmus.Case testCase, Runner patched, Runner base) {
-        // A disturbance would move a race or an injected failure, so the case runs without them.
+        // A disturbance would change where a race or an injected allocation failure (FAIL_NTH) hits, so remove both.
         this.program = Variant.withoutRaces(testCase.program().map(call -> call.with(Arg.FAIL_NTH, 0)));
         this.choice = testCase.anyChoice();
         this.kernels =
                 List.of(new KernelOutcomes(patched, new ArrayList<>()), new KernelOutcomes(base, new ArrayList<>()));
     }
 
-    /** Whether the outcomes of the two kernels differ only in unsteady facts. */
+    /**
+     * Whether the given outcomes of the two kernels differ only in unsteady facts. Also true if {@code stop} ends the
+     * runs before that is decided.
+     */
     boolean explainDifference(List<RunOutcome> patched, List<RunOutcome> base, Stop stop) {
+        // The first run on each kernel is undisturbed.
         kernels.forEach(kernel -> recordOutcome(kernel, kernel.runner.run(program)));
-        Function<Disturbance, Noise.Sighting> agreeAfter = disturbance -> {
+        // Each disturbance may reveal more unsteady facts, so the kernels are compared again after each.
+        Function<Disturbance, Noise.Sighting> disturbAndCompare = disturbance -> {
             runDisturbed(disturbance);
-            return Noise.Sighting.of(withoutUnsteadyFacts(patched).equals(withoutUnsteadyFacts(base)));
+            boolean kernelsAgree = withoutUnsteadyFacts(patched).equals(withoutUnsteadyFacts(base));
+            return Noise.Sighting.of(kernelsAgree);
         };
-        return !Noise.decide(Disturbance.FEW.stream(), agreeAfter, stop).isReal();
+        // decide() tries the disturbances until the kernels agree. The difference is real if they never do.
+        return !Noise.decide(Disturbance.FEW.stream(), disturbAndCompare, stop).isReal();
     }
 
+    /** Runs the program once on each kernel, with a disturbance. */
     private void runDisturbed(Disturbance disturbance) {
+        // An earlier program allocates and frees pages, so that our program gets other page frames.
         List<Program> earlier = List.of(disturbance.earlier(program.setup()));
         for (KernelOutcomes kernel : kernels) {
             recordOutcome(kernel, kernel.runner.run(earlier, disturbance.delay(program), /* profile= */ false));
         }
     }
 
+    /** Adds a run's outcome to those of its kernel, and updates {@link #unsteadyFacts}. Ignores an unfinished run. */
     private void recordOutcome(KernelOutcomes kernel, Outcome run) {
         if (run.failure() != null || run.whyAbandoned() != null) {
             return;
         }
-        // A disturbance puts calls of its own first.
-        int last = run.program().calls().size();
-        List<Integer> numbersOfOwnCalls = IntStream.rangeClosed(
-                        last - program.calls().size() + 1, last)
-                .boxed()
-                .toList();
-        kernel.outcomes.add(choice.renumberedAsInFile(KernelAnswer.of(run.program(), run.trace(), numbersOfOwnCalls)));
+        // A disturbed program starts with an extra sleep. Skip it: our own calls are the last ones. Numbers start at 1.
+        int lastOwnCall = run.program().calls().size();
+        int firstOwnCall = lastOwnCall - program.calls().size() + 1;
+        List<Integer> ownCallNumbers =
+                IntStream.rangeClosed(firstOwnCall, lastOwnCall).boxed().toList();
+        RunOutcome outcome = KernelAnswer.of(run.program(), run.trace(), ownCallNumbers);
+        kernel.outcomes.add(choice.renumberedAsInFile(outcome));
         for (Fact fact : Fact.allIn(kernel.outcomes)) {
             if (fact.variesAmong(kernel.outcomes)) {
                 unsteadyFacts.add(fact);
@@ -81,7 +98,7 @@ final class UnsteadyFacts {
 
     /** Returns the distinct outcomes without their unsteady facts, each as a map from a fact to its values. */
     private Set<Map<Fact, List<String>>> withoutUnsteadyFacts(List<RunOutcome> outcomes) {
-        Set<Map<Fact, List<String>>> parts = new HashSet<>();
+        Set<Map<Fact, List<String>>> steadyOutcomes = new HashSet<>();
         for (RunOutcome outcome : outcomes) {
             Map<Fact, List<String>> steady = new HashMap<>();
             for (Fact fact : Fact.allIn(List.of(outcome))) {
@@ -89,8 +106,8 @@ final class UnsteadyFacts {
                     steady.put(fact, fact.valuesIn(outcome));
                 }
             }
-            parts.add(steady);
+            steadyOutcomes.add(steady);
         }
-        return parts;
+        return steadyOutcomes;
     }
 }

@@ -33,6 +33,7 @@ import java.util.stream.Collectors;
  * @param pageSize in bytes
  * @param replay the command line that runs the counterexample again. The constructor rebuilds it from its options, so
  *     that a hostile file cannot smuggle shell commands into it
+ * @param finding the programs and the failure
  */
 public record KernelCex(String kernel, int pageSize, String replay, Finding finding) {
     /** The first line of the file. */
@@ -45,8 +46,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     }
 
     /**
-     * Whether a text is in this format. pagetwin also has another format, for counterexamples of the specification's
-     * steps.
+     * Whether a text is in this format. The alternative is the format of counterexamples for pagetwin's Java models.
      */
     public static boolean recognizes(String text) {
         return text.startsWith("cex syscalls");
@@ -74,8 +74,8 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     }
 
     /**
-     * As {@link #listing(Finding)}, with a heading for each program if there are several. This is for reports; files
-     * have no headings.
+     * Returns the lines of {@link #listing(Finding)}, with a heading for each program if there are several. Reports use
+     * this form; the counterexample's file has no headings.
      */
     public static List<String> listingWithHeadings(Finding finding) {
         List<String> lines = new ArrayList<>();

@@ -20,9 +20,13 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Parses the file of a {@link KernelCex}, whose format is described there. A file may come from anyone, so all of it is
- * checked. On an error the parser throws {@link IllegalArgumentException}, and {@link #lineNumber} then tells the
- * faulty line.
+ * Parses a counterexample file into a {@link KernelCex}. The file has three parts, separated by lines of {@code ---}:
+ * a header, one or more programs of system calls, and a description of how the kernel failed. The header and the
+ * failure consist of <em>fields</em>, which are lines with a key and a value. Each program is a {@code setup} line with
+ * its settings, followed by numbered calls.
+ *
+ * <p>A file may come from anyone, so all of it is checked. On an error the parser throws
+ * {@link IllegalArgumentException}, and {@link #lineNumber} then tells the faulty line.
  */
 final class KernelCexParser {
     private static final List<String> PAGE_SIZES = List.of("4096", "16384", "65536");
@@ -112,43 +116,41 @@ final class KernelCexParser {
     }
 
     /**
-     * Throws if the specification does not define one of the calls. {@code setupLine} is the line number of the
-     * setup.
+     * Throws if a call makes no sense for the VMAs that exist at that point, according to pagetwin's specification of
+     * the system calls. {@code setupLine} is the line number of the program's setup.
      */
     private void requireDefined(Program program, int setupLine) {
-        int lineNumber = setupLine;
+        int lastCheckedLine = setupLine;
         Memory memory = Memory.initial(program.setup());
         // A step is one call, or several calls that race.
         for (Step step : program.steps()) {
-            // The specification computes the next state, or null if it does not define the calls.
+            // Predict the VMAs after the step. The result is null if the specification does not define the step.
             memory = step.predictVmas(memory);
             if (memory == null) {
-                // Move the cursor back, so that the message names the line of this call.
-                linesRead = lineNumber + 1;
+                // Move back, so that the error names the line of the step's first call.
+                linesRead = lastCheckedLine + 1;
                 throw new IllegalArgumentException(
                         "found " + step.first() + ", expected a call that is defined for the VMAs at this point");
             }
-            lineNumber += step.calls().size();
+            lastCheckedLine += step.calls().size();
         }
     }
 
     /** Reads the last part of the file, which describes how {@code program} failed. */
     private Failure readFailure(Program program) {
+        // The field "oracle" names the check that found the failure.
         Failure.Source source = parseEnum(Failure.Source.values(), readField("oracle"));
-        // Only the kind, the subject and the rule of this Failure are used; the title encodes them. The title of a
-        // crash may name the task that crashed, and that name is removed first.
-        Failure parsedTitle = Failure.parseTitle(source, Headlines.withoutTask(readField("failure")));
+        // The title of a crash may name the task that crashed. Remove that name.
+        String title = Headlines.withoutTask(readField("failure"));
+        // A title encodes three parts of a Failure: kind, subject and rule. Only these are taken from parsedTitle.
+        Failure parsedTitle = Failure.parseTitle(source, title);
         int call = readNumber("call", program.calls().size());
         String message = readField("message");
         int amount = source == Failure.Source.LEAK ? readNumber("amount", MAX_LEAK_AMOUNT) : 0;
         // Call number 0 means that the failure showed before or after the calls, so no read was wrong.
         boolean hasWrongRead = call > 0 && peek().startsWith("value");
         Violation.Mismatch mismatch = hasWrongRead ? parseMismatch(readField("value")) : null;
-        List<String> detailLines = new ArrayList<>();
-        while (linesRead < lines.size()) {
-            detailLines.add(peek().replaceFirst(DETAIL_PREFIX, ""));
-            expect("|");
-        }
+        List<String> detailLines = readDetailLines();
         // The detail may end in a section with the stacks of racing calls.
         int raceSectionIndex = detailLines.indexOf(Failure.RACE_SECTION);
         String detail =
@@ -170,10 +172,22 @@ final class KernelCexParser {
                 CounterFileRemark.pathIn(message));
     }
 
+    /** Reads all remaining lines, which must start with a vertical bar. Returns them without the bar. */
+    private List<String> readDetailLines() {
+        List<String> detailLines = new ArrayList<>();
+        while (linesRead < lines.size()) {
+            String line = peek();
+            expect("|");
+            detailLines.add(line.replaceFirst(DETAIL_PREFIX, ""));
+        }
+        return detailLines;
+    }
+
     private static Violation.Mismatch parseMismatch(String text) {
         if (!MISMATCH.matcher(text).matches()) {
             throw new IllegalArgumentException("found " + text + ", expected KIND page=N granule=N found=N allowed=N");
         }
+        // "wrong_tags page=3 granule=0 found=0 allowed=5,7" splits into "wrong_tags", "3", "0", "0" and "5,7".
         String[] parts = text.split(" \\w+=");
         Violation.Kind kind = parseEnum(Violation.Kind.values(), parts[0]);
         int page = Arg.VA.parse(parts[1]);
@@ -196,7 +210,7 @@ final class KernelCexParser {
     private String readField(String key) {
         String text = peek();
         linesRead++;
-        // The appended spaces make the key match only a whole word, which may also be the whole line.
+        // The key must be a whole word. The space after the text lets a line match that has only the key.
         if (!(text + " ").startsWith(key + " ")) {
             throw new IllegalArgumentException("found " + text + ", expected " + key);
         }

@@ -9,29 +9,32 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A counterexample in either format that a whole kernel can replay. */
+/**
+ * A saved counterexample that is to be replayed on a real kernel. There are two formats: {@link Calls} holds system
+ * calls on which a kernel has failed, and {@link Steps} holds steps on which pagetwin's Java model has failed.
+ */
 public sealed interface KernelInput {
 
     /** The name of the file, for reports. */
     String name();
 
-    /** The counterexample as a file has it. */
+    /** Returns the counterexample in the text format of its file. */
     String text();
 
-    /** The kernel's failure that the file records; null for steps of the specification. */
+    /** Returns the kernel's failure that the file records. Null for {@link Steps}, which record none. */
     default @Nullable Failure recordedFailure() {
         return null;
     }
 
     /**
-     * Whether the last step, at which the file's bug shows, models one of these kernel functions. False for system
-     * calls.
+     * Whether the counterexample's last step stands for one of these kernel functions. The last step is the one at
+     * which the bug shows. Always false for {@link Calls}.
      */
     default boolean lastStepModelsOneOf(Set<String> functions) {
         return false;
     }
 
-    /** A program of system calls. */
+    /** A counterexample that was found on a real kernel: a program of system calls. */
     record Calls(String name, KernelCex cex) implements KernelInput {
         @Override
         public String text() {
@@ -44,7 +47,7 @@ public sealed interface KernelInput {
         }
     }
 
-    /** Steps of the step-level specification. */
+    /** A counterexample that was found in the Java model: a list of the model's steps, each an {@link Op}. */
     record Steps(String name, Counterexample cex) implements KernelInput {
         @Override
         public String text() {
@@ -54,8 +57,11 @@ public sealed interface KernelInput {
         @Override
         public boolean lastStepModelsOneOf(Set<String> functions) {
             List<Op> ops = cex.ops();
-            return !ops.isEmpty()
-                    && functions.contains(Ops.kindOf(ops.get(ops.size() - 1)).kernelFunction());
+            if (ops.isEmpty()) {
+                return false;
+            }
+            Op lastOp = ops.get(ops.size() - 1);
+            return functions.contains(Ops.kindOf(lastOp).kernelFunction());
         }
     }
 }

@@ -11,9 +11,10 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Builds the command that replays a counterexample. People paste it into a shell, and a counterexample may come from
- * anyone. So only the options that select a kernel are kept, and a value with unsafe characters is replaced by a
- * placeholder such as {@code IMAGE}.
+ * Builds the command line that replays a counterexample, such as
+ * {@code pagetwin linux replay --kernel Image --debug bug.cex}. A counterexample's file records that command, and
+ * people paste it into a shell. But the file may come from anyone. So only the options that select a kernel are kept,
+ * and a value with unsafe characters is replaced by a placeholder such as {@code IMAGE}.
  */
 final class ReplayLine {
     private static final String COMMAND = "pagetwin linux replay";
@@ -31,15 +32,20 @@ final class ReplayLine {
             "--patch", "SERIES",
             "--config", "FILE");
 
+    /** The word that replaces an unsafe name of the counterexample's file. */
+    private static final String FILE_PLACEHOLDER = "FILE.cex";
+
     /**
-     * A word as the shell splits it: a run of quoted strings, escaped characters and characters other than white space.
+     * One word as the shell splits it, such as {@code 'a b'c}. Its pieces are strings in single quotes, characters
+     * escaped by a backslash, and other characters that are not white space.
      */
     private static final Pattern SHELL_WORD = Pattern.compile("(?:'[^']*+'|\\\\.|\\S)++");
 
     private static final Pattern NEEDS_NO_QUOTES = Pattern.compile("[\\w./=+-]+");
+
     /**
-     * A value that is safe within single quotes: a lone dash, or letters, digits, spaces and harmless punctuation. It
-     * must not begin like an option or an argument file, with a dash or an at sign.
+     * A value that is safe within single quotes: a lone dash, or letters, digits, spaces and harmless punctuation. A
+     * longer value must not begin with a dash, like an option, or with an at sign, like a file of arguments.
      */
     private static final Pattern SAFE_VALUE = Pattern.compile("-|(?![-@])[\\p{L}\\p{N}_./=+,:@~^! -]+");
 
@@ -52,6 +58,7 @@ final class ReplayLine {
         if (start.lookingAt()) {
             words.addAll(shellWords(recorded.substring(start.end())));
         }
+        // The last word is the counterexample's file, and the words before it are options.
         String file = words.isEmpty() ? "" : words.removeLast();
         List<String> command = new ArrayList<>(List.of(COMMAND));
         while (!words.isEmpty()) {
@@ -59,8 +66,8 @@ final class ReplayLine {
             String option = words.removeFirst().replaceFirst("^--linux$", "--tree");
             String placeholder = PLACEHOLDERS.get(option);
             if (placeholder != null) {
-                command.addAll(
-                        List.of(option, quoteOrReplace(words.isEmpty() ? "" : words.removeFirst(), placeholder)));
+                String value = words.isEmpty() ? "" : words.removeFirst();
+                command.addAll(List.of(option, quoteOrReplace(value, placeholder)));
             } else if (option.equals("--debug") || option.equals("--lockdep")) {
                 command.add(option);
             }
@@ -68,9 +75,9 @@ final class ReplayLine {
         if (!command.contains("--kernel") && !command.contains("--tree")) {
             command.add("--kernel IMAGE");
         }
-        // An empty word is never safe, so any other file name becomes the placeholder.
+        // The name may still end in its closing quote.
         boolean isCexFile = file.matches(".*\\.cex'?");
-        command.add(quoteOrReplace(isCexFile ? file : "", "FILE.cex"));
+        command.add(isCexFile ? quoteOrReplace(file, FILE_PLACEHOLDER) : FILE_PLACEHOLDER);
         return String.join(" ", command);
     }
 
@@ -80,7 +87,8 @@ final class ReplayLine {
         for (int i = 1; i < words.size(); i++) {
             String option = words.get(i - 1);
             String placeholder = PLACEHOLDERS.get(option);
-            // A value that begins with a slash is an absolute path. The path of --set is in the guest, so it stays.
+            // An absolute path begins with a slash, perhaps after a quote. The path of --set is in the guest, so it
+            // stays.
             if (placeholder != null && !option.equals("--set") && words.get(i).matches("'?/.*")) {
                 words.set(i, placeholder);
             }
@@ -88,7 +96,7 @@ final class ReplayLine {
         return String.join(" ", words);
     }
 
-    /** The arguments of an option in a command that {@link #sanitize} made. */
+    /** Returns the value after each occurrence of an option, in a command that {@link #sanitize} made. */
     static List<String> argumentsOf(String command, String option) {
         List<String> words = shellWords(command);
         return IntStream.range(1, words.size())

@@ -22,23 +22,26 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Replays a counterexample on a kernel. A program of system calls runs as it is. Steps of the specification are first
- * translated into system calls by {@link StepReplay}.
+ * Replays a saved counterexample on a kernel. A counterexample that consists of system calls runs as it is. One that
+ * consists of steps of pagetwin's Java model is first translated into system calls, by {@link StepReplay}.
  *
  * @param runner runs the kernel under test
- * @param base runs the kernel without the patch, to tell whether a refused call is a regression; may be null
+ * @param base runs the kernel without the patch, or is null. A call that works only on that kernel is a
+ *     <em>regression</em>
  * @param kernel the features of the kernel under test
  */
 public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel) {
-    /** Why leaked objects cannot be seen. */
+    /** The reason for skipping a test of a slab leak, on a kernel that cannot count its slab objects. */
     public static final String NO_SLABS = "needs CONFIG_SLUB_DEBUG, and no KASAN";
 
     /**
      * The result of a replay.
      *
-     * @param message what was tested, or the reason for a SKIP
-     * @param failures every failure that showed, even if the file records a different failure. Empty unless {@code end}
-     * is DIVERGED.
+     * @param end whether the replay passed (COMPLETED), failed (DIVERGED), ended early (ABANDONED) or was skipped
+     *     (NOT_APPLICABLE)
+     * @param message what was tested, or why the replay ended early or was skipped. Empty if it failed
+     * @param failures every failure that showed, even if the file records a different one. Empty unless the replay
+     *     failed
      */
     public record Result(ReplayEnd end, String message, List<Finding> failures) {
         Result(ReplayEnd end, String message) {
@@ -47,9 +50,12 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
     }
 
     /**
-     * Replays an input. A race or an injected failure is also tried with other values of delay and fail-nth. If {@code
-     * wanted} is not empty, that happens only for a program that runs some of the wanted code.
+     * Replays a counterexample. If it has a race or an injected allocation failure, the right timing may differ on this
+     * kernel. So the replay also tries other values of {@code delay} (when the racing call is preempted) and
+     * {@code fail-nth} (which allocation fails).
      *
+     * @param wanted the kernel code of interest. Other timings are tried only if the program runs some of this code,
+     *     or if the set is empty
      * @throws GuestException if QEMU fails
      * @throws Runner.Crash if a kernel does not boot
      */
@@ -79,7 +85,7 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
         Finding recorded = cex.finding();
         RetimedReplay replay = RetimedReplay.of(runner, recorded, wanted);
         List<Finding> failures = new ArrayList<>(replay.failures());
-        Finding regression = regression(recorded, replay.outcomeAsRecorded());
+        Finding regression = findRegression(recorded, replay.outcomeAsRecorded());
         if (regression != null) {
             failures.add(0, regression);
         }
@@ -92,9 +98,9 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
     }
 
     /**
-     * The programs that an input stands for.
+     * Returns the programs of system calls that {@link #replay} runs for a counterexample.
      *
-     * @throws IllegalArgumentException if its replay is a SKIP, since it has no translation
+     * @throws IllegalArgumentException if its steps cannot be translated into system calls, so that a replay skips it
      */
     public List<Program> programs(KernelInput input) {
         if (input instanceof KernelInput.Calls calls) {
@@ -108,10 +114,10 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
     }
 
     /**
-     * Returns a regression, which is a call that works only on the base, or null if there is none. Without a base, only
-     * the recorded regression can be recognised.
+     * Returns a regression that the recorded programs show, or null if there is none. If {@code base} is null, there is
+     * no kernel to compare with. The outcome is then checked only for the regression that the file records, if any.
      */
-    private @Nullable Finding regression(Finding recorded, Outcome outcome) {
+    private @Nullable Finding findRegression(Finding recorded, Outcome outcome) {
         Runner unpatched = base;
         if (unpatched == null) {
             return Regression.isShownBy(outcome, recorded.failure()) ? recorded : null;
@@ -120,22 +126,24 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
     }
 
     /**
-     * Returns the result of a replay without a failure. It is a SKIP if the file records a slab leak that this kernel
-     * cannot count.
+     * Returns the result of a replay in which nothing failed. The replay counts as skipped if the file records a slab
+     * leak, and this kernel cannot count slab objects.
      *
      * @param otherTimingsNote the end of the message, which says how many other timings were tried
      */
     private Result resultWithoutFailure(KernelCex cex, Outcome outcome, String otherTimingsNote) {
-        String abandoned = outcome.whyAbandoned();
         if (!kernel.countsSlabs() && recordsSlabLeak(cex)) {
             return new Result(ReplayEnd.NOT_APPLICABLE, NO_SLABS);
         }
+        String whyAbandoned = outcome.whyAbandoned();
+        if (whyAbandoned != null) {
+            return new Result(ReplayEnd.ABANDONED, whyAbandoned);
+        }
+        // In an unchecked program, the specification does not predict the results of the calls.
         String tested = outcome.program().uses(Arg.UNCHECKED)
                 ? "no failure in this unchecked program"
                 : "every call agrees with the specification";
-        return abandoned == null
-                ? new Result(ReplayEnd.COMPLETED, tested + otherTimingsNote)
-                : new Result(ReplayEnd.ABANDONED, abandoned);
+        return new Result(ReplayEnd.COMPLETED, tested + otherTimingsNote);
     }
 
     private static boolean recordsSlabLeak(KernelCex cex) {

@@ -18,18 +18,20 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A test program under construction, together with the VMAs that the specification predicts after its calls. The jobs
- * of a search use it to turn a {@link State} into a program that a kernel can run. Immutable: {@link #then} returns a
- * new address space.
+ * A test program under construction, together with the VMAs that the specification predicts after its calls. The search
+ * for kernel bugs uses it to build the programs that a kernel runs. Immutable: {@link #then} returns a new address
+ * space.
  *
- * <p>Each test is about one range of pages, called "the folio" even if it consists of small pages. A test is built in
- * three stages:
+ * <p>Each test is about one range of pages, called "the folio" even if it consists of small pages. A {@link Move} is a
+ * call whose pages are given relative to the folio, such as "mprotect the head page". A test is built in three stages:
  *
  * <ol>
- *   <li>{@link #of} gives the calls that map the folio, and bring it into the wanted state.
- *   <li>{@link #place} turns a {@link Move}, such as "mprotect the head page", into a call with real page numbers.
+ *   <li>{@link #of} gives the calls that map the folio, and bring it into the wanted {@link State}, such as "swapped
+ *       out and shared".
+ *   <li>{@link #place} turns the move to be tested into a call with real page numbers.
  *   <li>{@link #observation} and {@link #readBack} give the calls that end the test: they report the states of the
  *       pages, swap the pages out, and read them again.
+ * </ol>
  * </ol>
  */
 public final class AddressSpace {
@@ -37,10 +39,10 @@ public final class AddressSpace {
     private final Capabilities kernel;
     /** Where the folio is mapped at first, and where calls may move it. */
     private final Mapping mapping;
-    /** The calls of the program so far, without its setup call. */
+    /** The calls of the program so far, without the setup call that holds the program's settings. */
     private final List<Call> calls;
 
-    /** The specification's state after the calls. */
+    /** The specification's model of the processes and their VMAs, after the calls. */
     private final Memory memory;
 
     private AddressSpace(Capabilities kernel, Mapping mapping, List<Call> calls, Memory memory) {
@@ -55,7 +57,7 @@ public final class AddressSpace {
         return new AddressSpace(kernel, mapping, List.of(), Memory.initial(mapping.setup()));
     }
 
-    /** Builds a state in the specification. Returns null if one of its calls cannot be made. */
+    /** Returns an address space whose program reaches {@code state}, or null if one of its calls cannot be made. */
     public static @Nullable AddressSpace of(Capabilities kernel, State state) {
         AddressSpace space = new StartStateBuilder(kernel, state.start()).build();
         for (Move move : state.moves()) {
@@ -83,11 +85,13 @@ public final class AddressSpace {
     }
 
     /**
-     * Returns the address space after further calls, which may race. If the specification does not define them, the
-     * whole program is applied again as an {@link Arg#UNCHECKED} program. Such a program may make more calls, but the
-     * specification does not judge its results.
+     * Returns the address space after further calls, which may race.
      *
-     * @return null if the calls cannot be made even then, or leave no process alive
+     * <p>If the specification cannot predict these calls, the whole program is rebuilt with the setting
+     * {@link Arg#UNCHECKED}. That setting allows more kinds of call, but the specification then does not judge what the
+     * program reads.
+     *
+     * @return null if the calls are impossible even with that setting, or if they leave no process alive
      */
     public @Nullable AddressSpace then(List<Call> furtherCalls) {
         Memory after = predictIfSupported(new Program(memory.setup(), furtherCalls));
@@ -103,10 +107,13 @@ public final class AddressSpace {
         return next.processes().isEmpty() ? null : next;
     }
 
-    /** Returns the specification's state after more calls. Null if one is undefined, or the kernel does not have it. */
+    /**
+     * Returns the model after more calls, or null if the kernel lacks a call or the specification cannot predict it.
+     */
     private @Nullable Memory predictIfSupported(Program added) {
         boolean kernelSupportsCalls = kernel.missingFeatureFor(added) == null;
         Memory after = kernelSupportsCalls ? memory : null;
+        // A step is one call, or several calls that race.
         for (Step step : added.steps()) {
             after = after == null ? null : step.predictVmas(after);
         }
@@ -114,16 +121,17 @@ public final class AddressSpace {
     }
 
     /**
-     * Starts again from an empty address space with the same layout, and applies another setup call and other calls.
+     * Starts again from an empty address space with the same layout, and makes the given calls under the given setup.
      * Returns null as {@link #then(List)} does.
      */
-    public @Nullable AddressSpace rebuiltWith(Call setup, List<Call> others) {
-        return new AddressSpace(kernel, mapping, List.of(), Memory.initial(setup)).then(others);
+    public @Nullable AddressSpace rebuiltWith(Call setup, List<Call> allCalls) {
+        return new AddressSpace(kernel, mapping, List.of(), Memory.initial(setup)).then(allCalls);
     }
 
     /** Returns the call that a move stands for in this address space, with the error that it must return, if any. */
     public Call place(Move move) {
-        return place(move, windows().folio(move.call().mm()));
+        Range folio = windows().folio(move.call().mm());
+        return place(move, folio);
     }
 
     /** Returns the call that a move stands for if the folio is taken to be the given range. */
@@ -131,7 +139,7 @@ public final class AddressSpace {
         return new MovePlacer(mapping, memory, calls).place(move, folio);
     }
 
-    /** Returns where the pages under test are now. */
+    /** Returns a view that finds the address ranges ("windows") in which the folio's pages are now. */
     FolioWindows windows() {
         return new FolioWindows(mapping, memory, calls);
     }
@@ -142,8 +150,8 @@ public final class AddressSpace {
     }
 
     /**
-     * Returns copies of a call, one for each stretch of mapped pages of each process. A copy that the specification
-     * does not define is left out.
+     * Returns copies of a call that together act on all mapped pages: one copy for each contiguous mapped range of each
+     * process. A copy is left out if the specification cannot predict it.
      */
     public List<Call> onEachVma(Call call) {
         return AnyCalls.onAllPages(memory, call);

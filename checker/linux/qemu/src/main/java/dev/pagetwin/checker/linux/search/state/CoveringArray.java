@@ -14,19 +14,28 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds a covering array for {@link ValidStartStates#covering}: a short list of start states in which each valid pair
- * of values, such as {@code folio=pmd} with {@code place=swap}, occurs at least once. Some triples are covered too; see
- * {@link ValueCombinations}. The algorithm is greedy:
+ * Chooses a short list of start states for tests, in which each valid pair of values occurs at least once. Such a list
+ * is known as a covering array.
+ *
+ * <p>A <em>start state</em> describes the pages with which a test begins. It has one <em>value</em> for each of several
+ * properties, the <em>dimensions</em>. An example of a pair is {@code folio=pmd} with {@code place=swap}. For the
+ * dimensions that describe the page itself, triples are covered too. A <em>combination</em> is such a pair or triple.
+ *
+ * <p>The algorithm is greedy:
  *
  * <ol>
- *   <li>Take a random combination of values that no state covers yet.
+ *   <li>Take a random combination that no state covers yet.
  *   <li>For each other dimension, in random order, add the value that covers the most further combinations and keeps
  *       the state valid.
  *   <li>Mark the combinations of the new state as covered, and repeat.
  * </ol>
+ *
+ * <p>Two kinds of state are <em>weak</em> tests, and are avoided where possible. In an <em>unchecked</em> state, the
+ * specification does not judge what the program reads. In a <em>halved</em> state, one of the values applies to only
+ * half of the pages.
  */
 final class CoveringArray {
-    /** The values that treat the two halves of the pages differently. */
+    /** The values that make a state halved, or that choose the half. */
     private static final Set<Value> HALVING_VALUES = Dimension.VALUES.stream()
             .filter(value -> {
                 StartState state = StartState.DEFAULT.with(List.of(value));
@@ -34,7 +43,9 @@ final class CoveringArray {
             })
             .collect(Collectors.toSet());
 
-    /** Returns the valid state nearest to the default that has some values, or null if there is none. */
+    /**
+     * Completes a list of values to a valid state, with defaults where possible. Returns null if that is impossible.
+     */
     private final Function<List<Value>, @Nullable StartState> completeState;
 
     /** The combinations that no state covers yet, numbered by {@link ValueCombinations}. */
@@ -45,8 +56,8 @@ final class CoveringArray {
     /**
      * Prepares to build one array.
      *
-     * @param completeState returns the valid state nearest to the default that has the given values, or null if there
-     *     is none
+     * @param completeState completes a list of values to a valid state, with defaults where possible. Returns null if
+     *     that is impossible
      */
     CoveringArray(Function<List<Value>, @Nullable StartState> completeState, Dice dice) {
         this.dice = dice;
@@ -54,7 +65,8 @@ final class CoveringArray {
     }
 
     /**
-     * Returns the states, with the one nearest to the default first. Combinations that no valid state has are skipped.
+     * Returns the states. The first is the default state, or the valid state nearest to it. Combinations that no valid
+     * state has are skipped.
      */
     List<StartState> build() {
         // At first, every combination is uncovered.
@@ -62,9 +74,10 @@ final class CoveringArray {
         List<StartState> states = new ArrayList<>();
         for (int combination : dice.shuffled(uncovered.stream().boxed().toList())) {
             // An earlier state may have covered this combination by now.
-            boolean isStillUncovered = uncovered.get(combination);
-            StartState state =
-                    isStillUncovered ? growState(new ArrayList<>(ValueCombinations.decode(combination))) : null;
+            if (!uncovered.get(combination)) {
+                continue;
+            }
+            StartState state = growState(new ArrayList<>(ValueCombinations.decode(combination)));
             if (state != null) {
                 states.add(state);
             }
@@ -77,8 +90,8 @@ final class CoveringArray {
             ordered.add(nearestToDefault);
         }
 
-        // States whose two halves differ go to the end of the list, which a search seldom has the budget to reach. That
-        // costs little, since the search also finds them by varying other states.
+        // Halved states go to the end of the list, which a search seldom has time to reach. Little is lost by that,
+        // because the search also finds halved states by varying other states.
         List<StartState> shuffled = dice.shuffled(states);
         shuffled.sort(Comparator.comparing(state -> state.halvedValue() != null));
         ordered.addAll(shuffled);
@@ -114,26 +127,27 @@ final class CoveringArray {
     }
 
     /**
-     * Whether a state that has a combination counts as a test of it. Two kinds of state are weak tests: those whose
-     * reads the specification does not judge, and those in which only half of the pages have one of the values. A weak
-     * state counts only if the combination includes a value that causes the weakness.
+     * Whether a state that has a combination counts as a test of it. An ordinary state always counts. A weak state
+     * counts only if the combination itself includes a value that causes the weakness.
      */
     private static boolean countsAsTestOf(int combination, boolean stateIsUnchecked, boolean stateIsHalved) {
         if (stateIsUnchecked && ValueCombinations.decode(combination).stream().noneMatch(Value::makesReadsUnchecked)) {
             return false;
         }
-        return !stateIsHalved
-                || ValueCombinations.decode(combination).stream().anyMatch(CoveringArray::makesHalvesDiffer);
+        if (stateIsHalved) {
+            return ValueCombinations.decode(combination).stream().anyMatch(CoveringArray::makesHalvesDiffer);
+        }
+        return true;
     }
 
     /**
-     * Adds to {@code chosen} the valid value of a dimension that covers the most new combinations. Values that make the
-     * state a weak test come last. Among equally good values the default is usually taken, since unusual values mask
-     * each other's bugs.
+     * Adds to {@code chosen} the valid value of a dimension that covers the most new combinations. A value that makes
+     * the state weak is taken only if no other value is valid. Among equally good values the default is usually taken,
+     * because one unusual value can hide a bug that another would show.
      */
     private void addBestValue(Dimension dimension, List<Value> chosen, IntPredicate isNewlyCovered) {
-        // The default value is the first, so it wins a tie unless the values are shuffled. A dimension that is marked
-        // as rare is never shuffled, so that it gets another value only where that covers more.
+        // The default is the first value, so it wins a tie unless the values are shuffled. A "rare" dimension has slow
+        // or weak values. It is never shuffled, so it keeps its default unless another value covers more.
         boolean breaksTiesAtRandom = !dimension.rare() && dice.oneIn(3);
         List<Value> candidates =
                 breaksTiesAtRandom ? dice.shuffled(dimension.values()) : new ArrayList<>(dimension.values());
@@ -146,7 +160,7 @@ final class CoveringArray {
                 }
             });
         }
-        // Sort the unchecked values last, and the halving values before them. Otherwise the greatest gain comes first.
+        // The order is: ordinary values, halving values, unchecked values. In each group the greatest gain comes first.
         candidates.sort(Comparator.comparing(Value::makesReadsUnchecked)
                 .thenComparing(CoveringArray::makesHalvesDiffer)
                 .thenComparingInt(value -> -gains[value.id()]));

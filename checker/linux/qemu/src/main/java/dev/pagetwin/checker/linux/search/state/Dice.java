@@ -44,7 +44,7 @@ public final class Dice {
         return values.get(below(values.size()));
     }
 
-    /** Draws a number from 1 to {@code max}, with each power of two equally likely. */
+    /** Draws a number from 1 to {@code max} on a logarithmic scale: 1, 2 to 3, 4 to 7 and so on are equally likely. */
     public int logUniformUpTo(int max) {
         return Math.min(max, (int) StrictMath.pow(max + 1, random.nextDouble()));
     }
@@ -73,7 +73,7 @@ public final class Dice {
         return random.nextLong();
     }
 
-    /** Other dice, whose use does not affect these. */
+    /** Returns a new generator, seeded by one draw from this one. */
     public Dice split() {
         return new Dice(nextSeed());
     }

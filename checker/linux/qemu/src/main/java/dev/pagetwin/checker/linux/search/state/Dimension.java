@@ -10,14 +10,15 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One property in which start states differ, such as {@code backing} (anonymous, shared, private...) or {@code folio}
- * (small, mthp, pmd...). A {@link StartState} has one {@link Value} of each dimension. Each dimension is a section of
- * the resource {@code dimensions.txt}, whose header describes the format.
+ * One property of the pages with which a kernel test begins, such as {@code backing} (anonymous, shared, private...) or
+ * {@code folio} (small, mthp, pmd...). A {@link StartState} describes these pages by one {@link Value} of each
+ * dimension. The dimensions are read from the resource {@code dimensions.txt}.
  *
- * @param describesPage whether it describes the page itself, so that triples of such values are tested, and not only
- *     pairs
- * @param rare whether its non-default values are slow or weaken the checks, and so are used only to cover a pair
- * @param values the default first
+ * @param describesPage whether the dimension is about the page itself. The search tests all triples of values of such
+ *     dimensions, but only all pairs of the others
+ * @param rare whether the non-default values are slow or weaken the checks. The search then uses them only where it
+ *     needs them to test a pair
+ * @param values the possible values, with the default first
  */
 public record Dimension(String name, boolean describesPage, boolean rare, List<Value> values) {
     /** All dimensions, in the order in which a program sets up their values. */
@@ -32,9 +33,10 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
      *
      * @param id its index in {@link #VALUES}
      * @param dimension an index in {@link #ALL}
-     * @param settings arguments of setup and mmap, such as {@code order=CONT}
-     * @param needs conditions on other dimensions, such as {@code place!=swap}
-     * @param steps the calls that set up the value, after the mmap
+     * @param meaning a description for the user
+     * @param settings arguments for the test program's first two calls, setup and mmap, such as {@code order=2}
+     * @param needs the conditions that other dimensions must meet, such as {@code place!=swap}
+     * @param steps the calls after the mmap that bring the pages into this condition
      * @param shows what the kernel should then report about the pages
      */
     public record Value(
@@ -47,7 +49,7 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
             List<Guarded<BuildStep>> steps,
             List<Guarded<PageClaim>> shows) {
 
-        /** Whether the specification does not judge the reads of a state with this value. */
+        /** Whether this value turns off the check of what the program reads against the specification. */
         public boolean makesReadsUnchecked() {
             return settings.contains("unchecked=yes");
         }
@@ -70,13 +72,13 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
     }
 
     /**
-     * An item of a value's {@code needs}, {@code steps} or {@code shows}, with a guard. The item applies only to states
-     * that satisfy all conditions of the guard.
+     * An item of a value's {@code needs}, {@code steps} or {@code shows} that applies only in some states. The
+     * {@code guard} lists the conditions that such a state must all meet, such as {@code folio=pmd}. It may be empty.
      */
     public record Guarded<T>(List<String> guard, T item) {}
 
     /**
-     * The condition that a dimension has one of some values.
+     * The condition that a dimension has any of the listed values.
      *
      * @param dimension an index in {@link #ALL}
      * @param mask bit n is set if the dimension's n-th value satisfies the condition
@@ -92,14 +94,16 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
         /** Parses {@code place=swap,mapped} or {@code place!=swap}. */
         static Condition parse(String text) {
             return PARSED.computeIfAbsent(text, unused -> {
-                // The first word is the dimension's name, and the others are values.
+                // "place!=swap,mapped" splits into "place", "swap" and "mapped".
                 String[] words = text.split("!?=|,");
+                String dimensionName = words[0];
                 // Each value has a bit of its own, so the sum is the union of the bits.
                 long mask = Stream.of(words)
                         .skip(1)
-                        .mapToLong(name -> is(value(words[0] + "=" + name)).mask)
+                        .map(valueName -> value(dimensionName + "=" + valueName))
+                        .mapToLong(listed -> is(listed).mask)
                         .sum();
-                return new Condition(ALL.indexOf(named(words[0])), text.contains("!=") ? ~mask : mask);
+                return new Condition(ALL.indexOf(named(dimensionName)), text.contains("!=") ? ~mask : mask);
             });
         }
 
@@ -107,6 +111,7 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
             return new Condition(dimension, ~mask);
         }
 
+        /** Whether the condition holds in a state, given as one value for each dimension. */
         boolean holdsIn(List<Value> values) {
             long bitOfValue = 1L << position(values.get(dimension));
             return (mask & bitOfValue) != 0;
@@ -119,19 +124,23 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
     }
 
     /**
-     * The inverse of {@link Value#toString}.
+     * Parses a text such as {@code folio=pmd}.
      *
      * @throws IllegalArgumentException with what was found and what was expected
      */
     public static Value value(String text) {
         String[] parts = text.split("=", 2);
-        return find(named(parts[0]).values, Value::name, parts[parts.length - 1], text);
+        // If the text has no "=", both names are the whole text.
+        String dimensionName = parts[0];
+        String valueName = parts[parts.length - 1];
+        return find(named(dimensionName).values, Value::name, valueName, text);
     }
 
     static Dimension named(String name) {
         return find(ALL, Dimension::name, name, name);
     }
 
+    /** Returns the choice with this name. If there is none, throws with a message that quotes {@code input}. */
     private static <T extends Record> T find(List<T> choices, Function<T, String> nameOf, String name, String input) {
         for (T choice : choices) {
             if (nameOf.apply(choice).equals(name)) {

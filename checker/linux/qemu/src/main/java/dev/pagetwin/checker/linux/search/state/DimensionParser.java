@@ -6,13 +6,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Parses {@code dimensions.txt}, whose header describes the format. The indentation says what a line is:
+ * Parses {@code dimensions.txt}, which lists the properties of the pages with which a kernel test can begin. Each
+ * property is a {@link Dimension}, and has several values. The indentation says what a line is:
+ *
+ * <pre>{@code
+ * folio page
+ *   mthp order=2: a large folio of four pages
+ *     steps [alignment=small-fallback] madvise.nohugepage
+ * }</pre>
  *
  * <ul>
- *   <li>none: a dimension, such as {@code folio page};
- *   <li>two spaces: a value of the last dimension, with its settings and its meaning, such as
- *       {@code mthp order=2: a large folio of four pages};
- *   <li>four spaces: a keyword and items of the last value, such as {@code needs alignment=aligned}.
+ *   <li>A line at the margin is a dimension: its name, and optionally the flags {@code page} and {@code rare}.
+ *   <li>A line with two spaces is a value of that dimension: its name, its settings, a colon and its meaning.
+ *   <li>A line with four spaces has a keyword and items for that value. {@code needs} lists conditions on other
+ *       dimensions, {@code steps} the calls that build the value, and {@code shows} what the kernel should then report.
  * </ul>
  */
 final class DimensionParser {
@@ -45,7 +52,9 @@ final class DimensionParser {
 
     private void addDimension(String line) {
         List<String> words = words(line);
-        dimensions.add(new Dimension(words.get(0), words.contains("page"), words.contains("rare"), new ArrayList<>()));
+        boolean describesPage = words.contains("page");
+        boolean rare = words.contains("rare");
+        dimensions.add(new Dimension(words.get(0), describesPage, rare, /* values= */ new ArrayList<>()));
     }
 
     private void addValue(String line) {
@@ -54,24 +63,26 @@ final class DimensionParser {
         String meaning = headAndMeaning.length > 1 ? headAndMeaning[1] : "";
         int dimension = dimensions.size() - 1;
         Value value = new Value(
-                values.size(),
+                /* id= */ values.size(),
                 dimension,
-                words.get(0),
+                /* name= */ words.get(0),
                 meaning,
-                words.subList(1, words.size()),
-                new ArrayList<>(),
-                new ArrayList<>(),
-                new ArrayList<>());
+                /* settings= */ words.subList(1, words.size()),
+                /* needs= */ new ArrayList<>(),
+                /* steps= */ new ArrayList<>(),
+                /* shows= */ new ArrayList<>());
         values.add(value);
         dimensions.get(dimension).values().add(value);
     }
 
     /**
-     * Parses a keyword and its items, which are separated by semicolons. An item may begin with a guard in brackets.
+     * Parses a keyword and its items, which are separated by semicolons. An item may begin with a <em>guard</em> in
+     * brackets, which lists the conditions under which the item applies.
      */
     private void addItems(String line) {
         String[] keywordAndItems = line.split(" ", 2);
         for (String item : keywordAndItems[1].split("; ")) {
+            // Without a guard, guardEnd is -1, and the item's text starts at index 0.
             int guardEnd = item.indexOf(']');
             List<String> guard = guardEnd < 0 ? List.of() : words(item.substring(1, guardEnd));
             addItem(keywordAndItems[0], guard, item.substring(guardEnd + 1).strip());

@@ -13,11 +13,14 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Finds the pages under test in an {@link AddressSpace}. A test is about one range of pages, "the folio". Calls such as
- * mremap may move the folio to another <em>window</em>, which is one of a few address ranges of its size; see {@link
- * Mapping}. Addresses ({@code va}) are page numbers.
+ * Finds out where the pages under test are, after the calls that a test program has made so far.
  *
- * @param memory the specification's state after the calls
+ * <p>A test is about one range of pages, "the folio". The program has a few address ranges of the folio's size, its
+ * <em>windows</em>. The folio starts in the first window, and calls such as mremap may move it to another. Addresses
+ * ({@code va}) are page numbers, and {@code mm} is the number of a process.
+ *
+ * @param mapping gives the size of the folio, and the first page of each window
+ * @param memory the VMAs that the specification predicts after the calls
  * @param calls the calls of the program so far
  */
 record FolioWindows(Mapping mapping, Memory memory, List<Call> calls) {
@@ -34,6 +37,7 @@ record FolioWindows(Mapping mapping, Memory memory, List<Call> calls) {
             if (call.type() == CallType.FORK) {
                 firstPageByProcess[call.get(Arg.CHILD)] = firstPageByProcess[call.mm()];
             } else if (call.type().takes(Arg.TO)) {
+                // The call moves pages, and TO is their destination.
                 boolean movesWholeFolio = call.va() == firstPageByProcess[call.mm()] && call.len() == mapping.size();
                 if (movesWholeFolio) {
                     firstPageByProcess[call.mm()] = call.get(Arg.TO);
@@ -44,8 +48,8 @@ record FolioWindows(Mapping mapping, Memory memory, List<Call> calls) {
     }
 
     /**
-     * Returns the ranges to observe and read back: for each process its folio, and each other window in which it has a
-     * VMA.
+     * Returns the ranges that a test checks at its end. For each process, these are the folio and every other window in
+     * which the process has a VMA.
      */
     List<Range> usedWindows() {
         Set<Range> windows = new LinkedHashSet<>();
@@ -63,7 +67,7 @@ record FolioWindows(Mapping mapping, Memory memory, List<Call> calls) {
         return List.copyOf(windows);
     }
 
-    /** Returns the VMAs at the sample pages of each of the {@link #usedWindows}. */
+    /** Returns the VMAs at the head, middle and tail page of each of the {@link #usedWindows}. */
     List<Vma> sampledVmas() {
         return usedWindows().stream()
                 .flatMap(window -> samples(window).stream())
@@ -93,7 +97,7 @@ record FolioWindows(Mapping mapping, Memory memory, List<Call> calls) {
 
     /** Returns the head, middle and tail page of a window. */
     static List<Range> samples(Range window) {
-        return PageState.samples(0, window.len()).stream()
+        return PageState.samples(/* va= */ 0, window.len()).stream()
                 .distinct()
                 .map(window::page)
                 .toList();

@@ -10,8 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds the calls that a test makes around the call under test: those that report the states of pages, drain the LRU
- * batches, swap pages out and wait for I/O. Each method returns calls that fit the end of {@code space}'s program.
+ * Builds the calls that a kernel test makes before and after the call under test. They report the states of pages,
+ * drain the LRU batches, swap pages out and wait for I/O. An <em>observe</em> call is one that reports state.
+ *
+ * <p>The test is about one folio. Its program has a few address ranges of the folio's size, the <em>windows</em>,
+ * between which calls such as mremap can move the folio.
+ *
+ * @param space the test's program so far. The returned calls are meant to be appended to it
  */
 record HelperCalls(AddressSpace space, Capabilities kernel) {
     /** How long a program sleeps to let swap I/O finish. The I/O of one folio takes a fraction of this time. */
@@ -23,13 +28,13 @@ record HelperCalls(AddressSpace space, Capabilities kernel) {
      */
     List<Call> observation(boolean withCounters) {
         CallType last = space.lastCall().type();
-        // Swap I/O that is in flight advances during direct I/O, by an amount that depends on the scheduler. So that
-        // the observation is repeatable, it first waits until that swap I/O has ended.
+        // During direct I/O, pending swap I/O advances by an amount that depends on the scheduler. To get a repeatable
+        // observation, first wait until the swap I/O has ended.
         boolean afterDirectIo = last == CallType.DIRECT_READ || last == CallType.DIRECT_WRITE;
         List<Call> observing = new ArrayList<>(afterDirectIo ? awaitIo() : List.of());
-        space.windows()
-                .usedWindows()
-                .forEach(window -> observing.add(AddressSpace.on(Call.of(CallType.OBSERVE), window)));
+        for (Range window : space.windows().usedWindows()) {
+            observing.add(AddressSpace.on(Call.of(CallType.OBSERVE), window));
+        }
         if (withCounters) {
             observing.addAll(awaitIo());
             space.processes().forEach(mm -> observing.add(observe("process").with(Arg.MM, mm)));
@@ -46,11 +51,12 @@ record HelperCalls(AddressSpace space, Capabilities kernel) {
     /**
      * Returns a call that drains the per-CPU LRU batches.
      *
-     * <p>move_pages() drains them even if its page is unmapped. So it is called on the unmapped page after the second
-     * window, where it has no other effect. If move_pages() is not available, the call reads the system's counters
-     * instead. That also drains the batches, but it is slower and can hide a leaked page.
+     * <p>move_pages() drains them, even if the page that it should move is unmapped. So it is called on a page where it
+     * has no other effect: the unmapped page after the second window. If move_pages() is not available, the call reads
+     * the system's counters instead. That also drains the batches, but it is slower and can hide a leaked page.
      */
     Call drainLruBatches() {
+        // The first two windows are adjacent, and start at page 0.
         int pageAfterSecondWindow = 2 * space.windows().mapping().size();
         Call migrate = byFirstProcess(CallType.MIGRATE).with(Arg.VA, pageAfterSecondWindow);
         boolean canMigrate = space.memory().defines(migrate)
@@ -66,8 +72,8 @@ record HelperCalls(AddressSpace space, Capabilities kernel) {
         }
         ranges.forEach(range -> evicting.add(AddressSpace.on(Call.of(CallType.PAGEOUT), range)));
         evicting.addAll(awaitIo());
-        // MADV_PAGEOUT leaves a page in the swap cache if the I/O is asynchronous (SLOW_IO), and leaves it mapped if
-        // KSM has shared it. Only a reclaim of the whole memory cgroup removes the page in these cases.
+        // MADV_PAGEOUT leaves a page in memory in two cases: in the swap cache if the I/O is asynchronous (SLOW_IO),
+        // and mapped if KSM has shared it. Only a reclaim of the whole memory cgroup then removes the page.
         boolean mayStayInMemory = space.memory().setup().has(Arg.SLOW_IO) || space.hasCalled(CallType.KSM);
         if (mayStayInMemory && kernel.has(Feature.MEMCG)) {
             if (space.hasCalled(CallType.KSM)) {

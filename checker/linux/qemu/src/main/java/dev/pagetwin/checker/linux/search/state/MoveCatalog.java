@@ -15,8 +15,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Lists every {@link Move} that the search knows, generated from the {@link CallTable}. {@link AvailableMoves} selects
- * from this catalog the moves that are possible in one state.
+ * Lists every {@link Move} that the search for kernel bugs can try. A move is a call on a part of the folio under test,
+ * such as "mprotect the head page". The list is generated from the {@link CallTable}, which describes each type of
+ * call. {@link AvailableMoves} then selects the moves that are possible at a given point of a test.
  *
  * <p>Each type of call appears with its default arguments, and in <em>variants</em> that differ from these in one flag
  * or mode. For example, mremap appears as {@code mremap} and as {@code mremap dontunmap=yes}, on the whole folio and on
@@ -24,15 +25,17 @@ import java.util.stream.Stream;
  */
 final class MoveCatalog {
     /**
-     * If a call has at most this many variants, each variant is made on each part of the folio. With more variants,
-     * only the default call is made on each part, and the other variants use only the first of the {@link #parts}.
+     * If a type of call has at most this many variants, the default included, then each variant is made on each part of
+     * the folio. If it has more, only the default call is made on each part. The other variants then use one part only.
      */
     private static final int FEW_VARIANTS = 4;
 
-    /** The arguments that make no variants of a call. */
+    /** The arguments that keep their default in all variants. */
     private static final Set<Arg> NOT_VARIED = EnumSet.of(Arg.MM, Arg.CHILD, Arg.ERROR, Arg.KILL, Arg.VARY, Arg.MOVE);
 
-    /** The few moves that put pages into other states. */
+    /**
+     * The few moves with which the search brings pages into new states. The call table names them "builders".
+     */
     static final List<Move> STATE_CHANGING = CallTable.builders().stream()
             .map(builder -> new Move(
                     builder.call(),
@@ -40,7 +43,7 @@ final class MoveCatalog {
                     destinations(builder.call().type()).get(0)))
             .toList();
 
-    /** All moves, beginning with those that put pages into other states. */
+    /** All moves, beginning with {@link #STATE_CHANGING}. */
     static final List<Move> ALL = Stream.concat(
                     STATE_CHANGING.stream(), Stream.of(CallType.values()).flatMap(MoveCatalog::movesOfType))
             .filter(move -> !move.equals(Move.NO_CALL))
@@ -54,8 +57,10 @@ final class MoveCatalog {
         List<Part> parts = parts(type);
         List<Move> moves = new ArrayList<>();
         for (Call call : variants) {
-            boolean onEachPart = variants.size() <= FEW_VARIANTS || call.equals(variants.get(0));
-            for (Part part : onEachPart ? parts : parts.subList(0, 1)) {
+            boolean isDefaultCall = call.equals(variants.get(0));
+            boolean onEachPart = isDefaultCall || variants.size() <= FEW_VARIANTS;
+            List<Part> partsOfCall = onEachPart ? parts : parts.subList(0, 1);
+            for (Part part : partsOfCall) {
                 for (Destination destination : destinations(type)) {
                     moves.add(new Move(call, part, destination));
                 }
@@ -70,13 +75,14 @@ final class MoveCatalog {
         Set<Call> variants = new LinkedHashSet<>(List.of(defaultCall));
         for (Arg arg : type.args()) {
             if (!NOT_VARIED.contains(arg)) {
+                // words() lists the named values of a flag or mode. It is empty for a numeric argument.
                 arg.words().forEach(valueName -> variants.add(defaultCall.with(arg, valueName)));
             }
         }
-        // No move makes a mapping executable. The start states with file=text test executable mappings.
+        // No move makes a mapping executable. Some tests begin with an executable mapping instead.
         variants.removeIf(call -> call.is(Arg.PROT, "rx"));
         if (type == CallType.PUNCH || type == CallType.TRUNCATE) {
-            // This variant cuts the file in the middle of a page.
+            // This variant cuts the file in the middle of a page. GRANULE is a position within the page.
             variants.add(defaultCall.with(Arg.GRANULE, Content.GRANULES / 2));
         }
         return List.copyOf(variants);
@@ -86,15 +92,17 @@ final class MoveCatalog {
      * Returns the parts of the folio that a type of call can act on. Every variant is made on the first of these parts.
      */
     private static List<Part> parts(CallType type) {
-        if (!type.takes(Arg.VA) && !type.takes(Arg.OFF)) {
+        boolean namesPages = type.takes(Arg.VA) || type.takes(Arg.OFF);
+        if (!namesPages) {
             return List.of(Part.WHOLE);
         }
+        // A call without a length acts on a single page.
         return type.takes(Arg.LEN)
                 ? List.of(Part.WHOLE, Part.HEAD, Part.INNER, Part.TAIL)
                 : List.of(Part.HEAD, Part.INNER, Part.TAIL);
     }
 
-    /** Returns where a type of call may move pages. A call that moves none gets one destination, which it ignores. */
+    /** Returns where a type of call may put the pages. A call that relocates no pages gets one dummy destination. */
     private static List<Destination> destinations(CallType type) {
         if (type == CallType.MREMAP) {
             return List.of(Destination.FAR, Destination.BESIDE, Destination.WITHIN);

@@ -13,11 +13,15 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Decides which moves of the {@link MoveCatalog} are possible in a state. The components are all that this depends on.
- * Many states have equal filters, so {@link AvailableMoves} caches the moves for each filter.
+ * Decides which moves are possible at one point of a kernel test. A {@link Move} is a call on a part of the folio under
+ * test, such as "mprotect the head page". The point of the test is a {@link State}: a start state, which describes how
+ * the folio was prepared, and the moves made since.
  *
- * @param conditions the properties of the program, such as mapping a file, on which the {@link CallTable}'s weights of
- *     calls depend
+ * <p>The decision depends only on this record's components. Many states have equal filters, so {@link AvailableMoves}
+ * caches the moves for each filter.
+ *
+ * @param conditions the properties of the test's program, such as mapping a file. From these, the {@link CallTable}
+ *     computes a <em>weight</em> for each type of call. A weight of 0 means that the call is not tried in this program
  * @param processes the numbers of the live processes
  */
 record MoveFilter(
@@ -57,14 +61,15 @@ record MoveFilter(
 
     private static Set<Condition> conditionsOf(Capabilities kernel, StartState start) {
         Mapping mapping = Mapping.of(kernel, start.values());
-        // Some calls have a weight only in a program that is unchecked, or that stores few different values. Both
-        // conditions are assumed here, so that these calls are not filtered out.
+        // Some calls have a weight above 0 only if the program is unchecked (the specification does not judge its
+        // reads), or stores few different values (so that KSM can merge pages). Assume both, to keep these calls.
         Set<Condition> conditions = Condition.of(
                 mapping.setup().with(Arg.UNCHECKED, true),
                 kernel.pmdOrder(),
                 Mapping.mapsFile(mapping.mmap()),
                 /* fewValues= */ true,
                 mapping.mmap().has(Arg.WIDE));
+        // In these start states, a KVM guest stores tags.
         if (start.is("guest=tagging")) {
             conditions.add(Condition.GUEST);
         }
@@ -73,7 +78,6 @@ record MoveFilter(
 
     /** Returns a copy of each move for each live process, without the copies that {@link #allows} refuses. */
     List<Move> byEachProcess(List<Move> moves) {
-
         return processes.stream()
                 .flatMap(mm -> moves.stream().map(move -> move.with(Arg.MM, mm)))
                 // Set the values that the move stores, if it stores any.
@@ -84,9 +88,15 @@ record MoveFilter(
     }
 
     /**
-     * Whether a move is possible. Its call must have a weight above 0 in the call table (sleep and read
-     * always count), and the kernel must support it. A call on the file or the whole system has the same effect
-     * from any process, so only the first process makes it.
+     * Whether a move is possible. That requires all of the following:
+     *
+     * <ul>
+     *   <li>Its call has a weight above 0, or is a sleep or a read.
+     *   <li>If the call acts on the file or on the whole system, the first process makes it. Any other process would
+     *       have the same effect.
+     *   <li>Earlier calls have prepared what the call works on.
+     *   <li>The kernel supports the call.
+     * </ul>
      */
     private boolean allows(Move move) {
         CallType type = move.type();
@@ -94,10 +104,10 @@ record MoveFilter(
         // A call without an address acts on the file if it takes an offset. It acts on the whole system if it is
         // "invisible", that is, if it changes no data and no VMA.
         boolean actsOnFileOrSystem = !type.takes(Arg.VA) && (type.isInvisibleToProcess() || type.takes(Arg.OFF));
-        boolean hasWeightOrIsAlwaysAllowed =
+        boolean isWorthTrying =
                 type == CallType.SLEEP || type == CallType.READ || row.weight().forConditions(conditions) > 0;
         boolean isRedundant = actsOnFileOrSystem && move.call().mm() != Collections.min(processes);
-        if (!hasWeightOrIsAlwaysAllowed || isRedundant) {
+        if (!isWorthTrying || isRedundant) {
             return false;
         }
         // If the call names a swap device, ask about a device that this kernel has.
@@ -105,8 +115,10 @@ record MoveFilter(
         return isPrepared(row) && kernelSupports(call);
     }
 
+    /** Whether the kernel can make a call in a program with default settings. */
     private boolean kernelSupports(Call call) {
-        return kernel.missingFeatureFor(Call.of(CallType.SETUP), call) == null;
+        Call defaultSetup = Call.of(CallType.SETUP);
+        return kernel.missingFeatureFor(defaultSetup, call) == null;
     }
 
     /** Whether earlier calls have made what a call works on: a pin, a second process or a userfaultfd range. */

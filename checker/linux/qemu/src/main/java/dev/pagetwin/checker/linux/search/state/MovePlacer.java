@@ -11,11 +11,15 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import java.util.List;
 
 /**
- * Turns a {@link Move} into a call with real page numbers, for {@link AddressSpace#place}. A move names its pages
- * relative to the folio under test, such as "the head page", and its destination as a window. A <em>window</em> is one
- * of a few address ranges of the folio's size; see {@link Mapping}. The folio starts in the first window.
+ * Turns a {@link Move} into a call with real page numbers. A move names its pages relative to the folio under test, as
+ * in "mprotect the head page".
  *
- * @param memory the specification's state before the move
+ * <p>A call such as mremap also needs a destination. The test's program has up to three <em>windows</em>, which are
+ * address ranges of the folio's size. For a folio of 4 pages, they begin at page 0 (where the folio is at first), at
+ * page 4 (adjacent) and at page 9 (misaligned). Addresses ({@code va}) are page numbers.
+ *
+ * @param mapping the windows, and the mmap that first mapped the folio
+ * @param memory the processes and VMAs that the specification predicts before the move
  * @param earlierCalls the calls that led to that state
  */
 record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
@@ -32,8 +36,10 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
      * Returns the call for a move, with the error that it must return, if any. {@code folio} is where the folio is now.
      */
     Call place(Move move, Range folio) {
+        // With the part GIVEN, the call's own arguments name its pages already.
         boolean hasOwnAddresses = move.part() == Part.GIVEN;
-        Call call = move.type() == CallType.MMAP && !hasOwnAddresses ? applyToFirstMmap(move.call()) : move.call();
+        boolean remapsFolio = move.type() == CallType.MMAP && !hasOwnAddresses;
+        Call call = remapsFolio ? applyToFirstMmap(move.call()) : move.call();
         if (hasOwnAddresses || !memory.isAlive(call.mm())) {
             return call;
         }
@@ -48,14 +54,17 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
         long migrations = earlierCalls.stream()
                 .filter(earlier -> earlier.type() == CallType.MIGRATE)
                 .count();
+        int node = migrations % 2 == 0 ? 1 : 0;
+        int pagesToGrow = move.to() == Move.Destination.WITHIN ? 1 : 0;
         // A call ignores the arguments that its type does not take.
         Call placed = AddressSpace.on(call, range)
                 .with(Arg.OFF, isAnonymousMmap ? 0 : offset)
                 .with(Arg.TO, to)
-                .with(Arg.GROW, move.to() == Move.Destination.WITHIN)
-                .with(Arg.NODE, migrations % 2 == 0)
+                .with(Arg.GROW, pagesToGrow)
+                .with(Arg.NODE, node)
                 .with(Arg.CHILD, freeProcessNumber())
                 .with(Arg.SWAP, swapDevice);
+        // In an unchecked program the specification does not predict results, so no error is expected either.
         return memory.isUnchecked() ? placed : Errors.withDocumentedError(memory, placed);
     }
 
@@ -64,7 +73,8 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
         if (vma.fileBacked()) {
             return vma.offset();
         }
-        // The VMA has no file offset. Use the position relative to the folio, or the address for the next pages.
+        // The VMA has no file offset, so choose one. Pages within the folio use their index in it. The part NEXT lies
+        // outside the folio, and uses its page number.
         return move.part() == Part.NEXT ? range.va() : range.va() - folio.va();
     }
 
@@ -85,9 +95,9 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
     }
 
     /**
-     * Returns the mmap that a move stands for. The move's arguments are changes to the mmap that first mapped the
-     * folio. If the move repeats a value that the first mmap has already, that argument is reset to 0, its default. So
-     * {@code mmap mte=yes} maps a tagged folio again without tags, and an untagged one with tags.
+     * Returns the mmap that a move stands for. That is the mmap that first mapped the folio, with the move's arguments
+     * toggled: an argument is set if the first mmap lacks that value, and otherwise reset to 0, its default. For
+     * example, {@code mmap mte=yes} maps an untagged folio again with tags, and a tagged folio without tags.
      */
     private Call applyToFirstMmap(Call changes) {
         Call mmap = mapping.mmap();
@@ -108,7 +118,7 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
             case MIDDLE -> folio.page(size / 2);
             case TAIL -> folio.page(size - 1);
             case INNER -> move.type().takes(Arg.LEN) ? middleHalf(folio) : folio.page(size / 2);
-            // The pages after the first window, moved down if they would exceed the program's addresses.
+            // The pages right after the first window. They start earlier if they would exceed the program's addresses.
             case NEXT -> new Range(folio.mm(), Math.min(size, memory.pages() - size), size);
         };
         if (move.type().isMemoryAccess() && size > FolioWindows.MAX_ACCESSED_PAGES) {
@@ -123,8 +133,8 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
     }
 
     /**
-     * Returns the first page of a window, or of the last window if the mapping has fewer. If the folio is there
-     * already, returns page 0, so that the folio moves back to the first window.
+     * Returns the first page of the window with this index. If there is no such window, the last one is used. If the
+     * folio is in that window already, returns page 0, so that the folio goes back to the first window.
      */
     private int windowStart(int index, Range folio) {
         int va = mapping.windows().get(Math.min(index, mapping.windows().size() - 1));

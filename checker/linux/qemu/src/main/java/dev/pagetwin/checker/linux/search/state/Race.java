@@ -9,27 +9,27 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The program of one race. A first thread makes a call. After {@link Arg#DELAY} instructions it is interrupted, and a
- * second thread makes one or more calls. A race with its timing set is also called a <em>schedule</em>.
+ * A test program with one race. A first thread makes a call. After {@link Arg#DELAY} instructions it is interrupted,
+ * and a second thread makes one or more calls. The program consists of the first four components, in their order.
  *
- * @param path what runs before the race; the VM is saved there
+ * @param path the settings, and the calls that lead up to the race. A snapshot of the VM is taken after them
  * @param calls the interrupted call, with its {@link Arg#DELAY}, followed by the calls of the second thread
- * @param observation the calls that report the outcome
+ * @param observation the calls that report the states of the pages after the race
  * @param readBack the calls that then swap the pages out and read them back
- * @param unchecked whether the specification does not define the race's results. The race can then fail only by a
- * crash, or by breaking a TLB rule or an invariant.
+ * @param unchecked whether the specification leaves the race's results open. The race can then fail only by a crash,
+ *     or by breaking a TLB rule or an invariant
  */
 public record Race(Program path, List<Call> calls, List<Call> observation, List<Call> readBack, boolean unchecked) {
     /**
-     * An empty race of two sleeps, with which each path begins. The executor can continue a paused program with a race
-     * only if the program has had a race before.
+     * A dummy race of two sleeps, with which each path begins. The executor, which makes the calls inside the guest,
+     * needs this: after a snapshot, it can run a race only if the program has had a race before.
      */
     public static final List<Call> FIRST_RACE =
             List.of(Call.of(CallType.SLEEP).with(Arg.RACE, 1), Call.of(CallType.SLEEP));
 
     /**
-     * Builds a race in a state. Returns null if the executor cannot run the calls at once, or if no process is alive
-     * afterwards.
+     * Builds a race that follows the program of {@code from}. Returns null if the calls cannot run concurrently, or if
+     * no process is alive afterwards.
      */
     public static @Nullable Race of(AddressSpace from, int cpus, List<Call> calls) {
         List<Call> racing = new ArrayList<>(calls);
@@ -43,16 +43,18 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
         observation.addAll(after.observation(/* withCounters= */ false));
         observation.add(after.observe("file"));
         // The path ends by draining the LRU batches, since reclaim and migration do not see a page in a batch.
-        Program path = new Program(onCpus(from.program().setup(), cpus), FIRST_RACE)
-                .followedBy(from.program(List.of(from.helperCalls().drainLruBatches()))
-                        .calls());
-        return new Race(
-                path, racing, observation, after.readBack(), after.program().uses(Arg.UNCHECKED));
+        Call drain = from.helperCalls().drainLruBatches();
+        Call setup = onCpus(from.program().setup(), cpus);
+        Program path = new Program(setup, FIRST_RACE)
+                .followedBy(from.program(List.of(drain)).calls());
+        boolean unchecked = after.program().uses(Arg.UNCHECKED);
+        return new Race(path, racing, observation, after.readBack(), unchecked);
     }
 
     /**
-     * Adapts a setup to a number of CPUs. With two CPUs, kernel memory is charged to the cgroup too ({@link Arg#KMEM}).
-     * Page tables and stacks would then use up a memory limit, so the limit is removed.
+     * Returns a program's settings, adapted to a number of CPUs. With two CPUs, kernel memory is charged to the cgroup
+     * too ({@link Arg#KMEM}). Page tables and stacks could then use up the cgroup's memory limit, so the limit is
+     * removed.
      */
     public static Call onCpus(Call setup, int cpus) {
         return cpus == 1
@@ -63,9 +65,9 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
     /**
      * Returns this race with other timing.
      *
-     * @param delay the instructions after which the first call is interrupted
-     * @param resume the instructions of the second call after which the first thread continues, or 0 for no such second
-     *     preemption
+     * @param delay the first call is interrupted after this many instructions
+     * @param resume the second call is interrupted in turn after this many instructions, and the first thread
+     *     continues. With 0, the second call is not interrupted
      */
     public Race withTiming(int delay, int resume) {
         List<Call> timed = new ArrayList<>(calls);
@@ -75,8 +77,7 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
     }
 
     /**
-     * Returns this race with {@link Arg#RESUME_FLUSH} set, so that the second call is suspended in its {@code nth} TLB
-     * flush.
+     * Returns this race with the second call suspended in its {@code nth} TLB flush, while the first thread continues.
      */
     public Race suspendedInFlush(int nth) {
         List<Call> timed = new ArrayList<>(calls);

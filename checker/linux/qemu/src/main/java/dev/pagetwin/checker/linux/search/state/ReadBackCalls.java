@@ -13,16 +13,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Builds the calls that end a test, for {@link AddressSpace#readBack}. They swap the pages out and read them again. A
- * kernel that has lost a dirty bit or an MTE tag then returns other contents than the specification predicts.
+ * Builds the calls that end a kernel test, the <em>read-back</em>. They swap the pages out and read them again. If the
+ * kernel has lost a dirty bit or an MTE tag, the reads then return other contents than the specification predicts.
  *
- * <p>A <em>window</em> is an address range in which the folio under test may be; see {@link Mapping}. To save time,
- * only a few sample pages of each window are read.
+ * <p>A test is about one folio. Its program has a few address ranges of the folio's size, the <em>windows</em>, between
+ * which calls such as mremap can move the folio. To save time, only a few sample pages of each window are read.
  */
 final class ReadBackCalls {
     /** The byte that is stored to test whether a page is write-protected. The tested calls never store this value. */
-    private static final int PROBE_DATA = 41;
+    private static final int WRITE_TEST_DATA = 41;
 
+    /** The test's program so far. */
     private final AddressSpace space;
 
     /** The specification's state at the end of the test, before the read-back. */
@@ -46,7 +47,8 @@ final class ReadBackCalls {
                 windows.stream().filter(window -> window.mm() == survivor).toList();
         List<Call> calls = new ArrayList<>();
         if (processes.size() > 1) {
-            // MADV_PAGEOUT skips a page that two processes map, so all processes but one read their pages and exit.
+            // MADV_PAGEOUT skips a page that two processes map. So all processes but the survivor read their pages and
+            // exit. The windows are ordered by process, with those of the survivor first.
             List<Range> otherWindows = windows.subList(survivorWindows.size(), windows.size());
             calls.addAll(evictAndRead(otherWindows));
             for (int mm : processes.subList(1, processes.size())) {
@@ -56,7 +58,8 @@ final class ReadBackCalls {
         calls.addAll(evictAndRead(survivorWindows));
         calls.addAll(mapAndReadSharedFile(survivor));
         if (memory.usesHugetlb() || space.hasCalled(CallType.MLOCK)) {
-            // A last call checks the kernel's accounting of huge or locked pages.
+            // A last call checks the kernel's accounting of huge or locked pages. VMLCK reads VmLck from
+            // /proc/self/status. MUNMAP_ALL unmaps everything, and then reads what VmLck and HugetlbPages still count.
             CallType accountingCheck =
                     memory.usesHugetlb() || memory.isUnchecked() ? CallType.MUNMAP_ALL : CallType.VMLCK;
             calls.add(space.helperCalls().byFirstProcess(accountingCheck));
@@ -65,15 +68,17 @@ final class ReadBackCalls {
     }
 
     /**
-     * If the last call may have unmapped the pages of a shared file, returns calls that map them again, and read them
-     * before and after an eviction. The new mapping is needed because MADV_PAGEOUT sees only mapped pages.
+     * Returns calls that map a shared file again, and read its pages before and after an eviction. They are needed if
+     * the test's last call may have unmapped the file's pages, because MADV_PAGEOUT sees only mapped pages. In any
+     * other case the list is empty.
      */
     private List<Call> mapAndReadSharedFile(int mm) {
         CallType last = space.lastCall().type();
         Call mmap = firstMmap.with(Arg.MM, mm);
-        boolean unmaps = CallTable.row(last).has(CallRow.Flag.DESTRUCTIVE) || last == CallType.EXIT;
+        // A destructive call discards the state of its pages, as an mmap over them does.
+        boolean mayHaveUnmapped = CallTable.row(last).has(CallRow.Flag.DESTRUCTIVE) || last == CallType.EXIT;
         boolean isEvictableFile = mmap.is(Arg.MAP, "shared") && !memory.usesHugetlb();
-        if (!unmaps || !isEvictableFile || !memory.defines(mmap)) {
+        if (!mayHaveUnmapped || !isEvictableFile || !memory.defines(mmap)) {
             return List.of();
         }
         List<Call> reads = FolioWindows.samples(mmap.range()).stream()
@@ -88,8 +93,8 @@ final class ReadBackCalls {
     }
 
     /**
-     * Returns the calls that evict some windows and read sample pages of each. A page is made readable first if need
-     * be, and a KVM guest that has stored tags reads its tags too.
+     * Returns the calls that evict some windows and read sample pages of each. An unreadable page is made readable
+     * first. If a KVM guest has stored tags, the guest also loads the tag of each page.
      */
     private List<Call> evictAndRead(List<Range> windows) {
         List<Range> accessedRanges = new ArrayList<>();
@@ -108,29 +113,31 @@ final class ReadBackCalls {
             calls.add(on(CallType.READ, page));
         }
         if (space.hasCalled(CallType.UFFD_REGISTER)) {
-            calls.addAll(probeWriteProtection(windows, pages));
+            calls.addAll(checkWriteProtection(windows, pages));
         }
         return calls;
     }
 
     /**
-     * Returns the calls that show whether userfaultfd write-protects the pages. Normally a store is enough, since it
-     * faults to the handler. In asynchronous mode it does not, so pagemap is also read before and after the stores.
+     * Returns the calls that show whether userfaultfd write-protects the pages. Normally a store shows it, by faulting
+     * to the handler. In asynchronous mode the handler sees no fault. So the protected pages are then also counted
+     * through pagemap, before and after the stores.
      */
-    private List<Call> probeWriteProtection(List<Range> windows, List<Range> pages) {
+    private List<Call> checkWriteProtection(List<Range> windows, List<Range> pages) {
         List<Call> pagemapQueries = windows.stream()
                 .map(window -> on(CallType.UFFD_PROTECTED, window))
                 .filter(query -> memory.setup().is(Arg.TRACKING, "async") && memory.defines(query))
                 .toList();
         List<Call> calls = new ArrayList<>(pagemapQueries);
-        pages.forEach(page -> calls.add(on(CallType.STORE, page).with(Arg.DATA, PROBE_DATA)));
+        pages.forEach(page -> calls.add(on(CallType.STORE, page).with(Arg.DATA, WRITE_TEST_DATA)));
+        // The second count uses the ioctl PAGEMAP_SCAN in place of read().
         pagemapQueries.forEach(query -> calls.add(query.with(Arg.SCAN, true)));
         return calls;
     }
 
     /**
-     * Returns the sample pages of a window, and the pages on both sides of each end of the last call's range. An
-     * off-by-one error in a batched PTE operation shows only there.
+     * Returns the sample pages of a window, and the pages at the edges of the last call's range. For a call on pages 4
+     * to 7, the edges are 3, 4, 7 and 8. An off-by-one error in a batched PTE operation shows only there.
      */
     private Stream<Range> pagesToRead(Range window) {
         Range last = space.lastCall().range();

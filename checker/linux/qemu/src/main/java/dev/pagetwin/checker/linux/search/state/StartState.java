@@ -11,20 +11,25 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The state in which a test begins: one mapped folio and its surroundings. It has one value of each {@link Dimension},
- * in the order of the dimensions, and is written like {@code backing=shared,folio=pmd}, without the defaults. Not every
+ * The state in which a kernel test begins: one mapped folio and its surroundings. A {@link Dimension} is one property
+ * of that state, such as {@code backing}, and a {@link Value} is one choice for it, such as {@code backing=shared}. A
+ * state is written as the list of its non-default values, such as {@code backing=shared,folio=pmd}. Not every
  * combination can be built; {@link ValidStartStates} knows which are valid.
  *
- * <p>A state is <em>halved</em> if the dimension {@code half} names another dimension. Only one half of the pages then
- * gets that dimension's value. A <em>claim</em> is what the kernel should report about a page once a value is built;
- * see {@link PageClaim}.
+ * <p>The dimension {@code half} is special: its values are names of other dimensions. With
+ * {@code place=swap,half=place}, only half of the pages are swapped out. Such a state is <em>halved</em>.
+ *
+ * <p>A value may have <em>claims</em>, which say what the kernel should report about the pages. For example,
+ * {@code folio=pmd} claims that the pages are part of a THP. The claims confirm that a test has really built the value.
+ *
+ * @param values one value for each dimension, in the order of the dimensions
  */
 public record StartState(List<Value> values) {
     public static final StartState DEFAULT = new StartState(
             Dimension.ALL.stream().map(dimension -> dimension.values().get(0)).toList());
 
     /**
-     * The values in a text such as {@code backing=shared,folio=pmd}; none in {@code default}.
+     * Parses the values in a text such as {@code backing=shared,folio=pmd}. The text {@code default} has no values.
      *
      * @throws IllegalArgumentException with what was found and what was expected
      */
@@ -43,7 +48,7 @@ public record StartState(List<Value> values) {
         return DEFAULT.with(valuesIn(text));
     }
 
-    /** Returns a copy with other values, which need not be valid. */
+    /** Returns a copy in which each given value replaces that of its dimension. The result may be an invalid state. */
     public StartState with(List<Value> others) {
         List<Value> changed = new ArrayList<>(values);
         others.forEach(value -> changed.set(value.dimension(), value));
@@ -55,13 +60,16 @@ public record StartState(List<Value> values) {
         return Condition.parse(condition).holdsIn(values);
     }
 
+    /** Returns this state's value of the dimension with the given name. */
     public Value get(String dimension) {
-        // Each value knows the index of its dimension.
+        // A dimension does not know its own index, but each of its values does.
         int index = Dimension.named(dimension).values().get(0).dimension();
         return values.get(index);
     }
 
-    /** Returns the items that apply in this state. An item's guard lists the conditions under which it applies. */
+    /**
+     * Returns the items that apply in this state. Each item comes with a guard: the conditions under which it applies.
+     */
     <T> List<T> itemsThatApply(List<Guarded<T>> items) {
         List<T> applying = new ArrayList<>();
         for (Guarded<T> guarded : items) {
@@ -75,8 +83,11 @@ public record StartState(List<Value> values) {
     /** The value that only one half of the pages has, or null if the halves are alike. */
     @Nullable
     Value halvedValue() {
-        // The value of the dimension "half" is the name of another dimension.
-        return is("half=none") ? null : get(get("half").name());
+        if (is("half=none")) {
+            return null;
+        }
+        String halvedDimension = get("half").name();
+        return get(halvedDimension);
     }
 
     /** Whether the lower half of the pages gets the {@link #halvedValue}. */
@@ -85,7 +96,8 @@ public record StartState(List<Value> values) {
     }
 
     /**
-     * Returns the values whose claims all hold for the observed {@code pages}: the folio's head, middle and tail page.
+     * Returns the values whose claims all hold, given what the kernel has reported about the folio's head, middle and
+     * tail page.
      */
     public List<Value> confirmedBy(List<PageState> pages) {
         return values.stream()
@@ -100,10 +112,14 @@ public record StartState(List<Value> values) {
 
     /**
      * Returns the claims of a value that apply in this state. In a halved state, only the claims of the dimension
-     * {@code half} apply. The claims of other dimensions assume that all pages are alike.
+     * {@code half} apply, because the claims of other dimensions assume that all pages are alike.
      */
     private List<PageClaim> claims(Value value) {
-        return halvedValue() == null || value.equals(get("half")) ? itemsThatApply(value.shows()) : List.of();
+        boolean isHalved = halvedValue() != null;
+        if (isHalved && !value.equals(get("half"))) {
+            return List.of();
+        }
+        return itemsThatApply(value.shows());
     }
 
     /** The values that are not the default. */
@@ -113,7 +129,7 @@ public record StartState(List<Value> values) {
                 .toList();
     }
 
-    /** Lists the {@link #nonDefaultValues} values. */
+    /** Lists the {@link #nonDefaultValues}, or returns {@code default} if there are none. */
     @Override
     public String toString() {
         return equals(DEFAULT)

@@ -13,16 +13,24 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Turns a {@link StartState} into the calls that build it: first an mmap, and then the {@link BuildStep}s that
- * {@code dimensions.txt} lists for each value. In a halved state, the steps of the
- * {@link StartState#halvedValue halved value} act on only one half of the pages.
+ * Builds the first calls of a kernel test, which map a folio and bring it into the wanted {@link StartState}.
+ *
+ * <p>A start state is a list of <em>values</em>, such as {@code folio=pmd} and {@code place=swap}. The calls are an
+ * mmap, followed by the {@link BuildStep}s that {@code dimensions.txt} lists for each value. A state may give one of
+ * its values to only half of the pages, for example to swap out only that half. That value is the <em>halved
+ * value</em>, and the other half of the pages is the <em>rest</em>.
  */
 final class StartStateBuilder {
+    /** A store of data that differs from page to page. A move is a call whose pages are yet to be filled in. */
     private static final Move STORE = Move.parse("store data=1 vary=by-page");
 
     private final Capabilities kernel;
     private final StartState start;
+
+    /** The program's first two calls, setup and mmap. */
     private final Mapping mapping;
+
+    /** Null if both halves of the pages are alike. */
     private final @Nullable Value halvedValue;
 
     StartStateBuilder(Capabilities kernel, StartState start) {
@@ -32,7 +40,7 @@ final class StartStateBuilder {
         this.halvedValue = start.halvedValue();
     }
 
-    /** Returns null if one of the calls cannot be made. */
+    /** Returns the address space with all calls made, or null if one of the calls cannot be made. */
     @Nullable
     AddressSpace build() {
         AddressSpace space = AddressSpace.empty(kernel, mapping).then(mmaps());
@@ -41,8 +49,9 @@ final class StartStateBuilder {
                 if (space == null) {
                     return null;
                 }
-                Range pages = pagesOf(
-                        step, value, space.windows().folio(step.move().call().mm()));
+                int process = step.move().call().mm();
+                Range folio = space.windows().folio(process);
+                Range pages = pagesOf(step, value, folio);
                 space = space.then(callsOf(step, pages, space));
             }
         }
@@ -70,7 +79,9 @@ final class StartStateBuilder {
         return AddressSpace.on(mmap, pages).with(Arg.OFF, Mapping.mapsFile(mmap) ? pages.va() : 0);
     }
 
-    /** Returns the pages that a step acts on: the pages that have its value, the other half, or the whole folio. */
+    /**
+     * Returns the pages that a step of {@code value} acts on: those that get the value (OWN), the rest, or both halves.
+     */
     private Range pagesOf(BuildStep step, Value value, Range folio) {
         return switch (step.scope()) {
             case OWN -> value.equals(halvedValue) ? half(folio, start.usesLowerHalf()) : folio;
@@ -89,6 +100,7 @@ final class StartStateBuilder {
             case CALL -> place(step.move(), pages, space);
             case WRITE -> write(pages, space);
             case EVICT -> space.helperCalls().eviction(List.of(pages));
+            // Enable the folio's order again, with a THP call that takes its arguments from the setup.
             case ENABLE_ORDER -> List.of(mapping.setup().withType(CallType.THP));
         };
     }
@@ -97,7 +109,7 @@ final class StartStateBuilder {
     private List<Call> write(Range pages, AddressSpace space) {
         List<Call> stores = new ArrayList<>();
         if (Mapping.mapsFile(mapping.mmap())) {
-            // A hole or a new size of the file can begin within a page.
+            // A later punch or truncate may cut the file in the middle of a page, so the page's end needs data too.
             stores.addAll(place(STORE.with(Arg.GRANULE, Content.GRANULES - 1), pages, space));
         }
         stores.addAll(place(STORE, pages, space));
@@ -105,8 +117,8 @@ final class StartStateBuilder {
     }
 
     /**
-     * Returns the calls for a move on some pages. An access to all pages of a very large folio becomes accesses to a
-     * few.
+     * Returns the calls that make a move on the given pages. A load or store on all pages of a very large folio is
+     * reduced to a few sample pages.
      */
     private static List<Call> place(Move move, Range pages, AddressSpace space) {
         if (move.type().isMemoryAccess() && move.part() == Part.WHOLE) {

@@ -11,12 +11,14 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Knows which {@link StartState}s can be built on one kernel, and repairs an invalid state with few changes. The
- * sources of tests use it to vary their states. Immutable.
+ * Knows which {@link StartState}s can be built on one kernel, and repairs an invalid state with few changes. The test
+ * generators use it to vary their states. Immutable.
  *
- * <p>Not all values of a start state go together: {@code file=disk} needs {@code tags=none}, for example. A state is
- * valid if none of the {@link ValueConflicts} of its values applies. {@link #nearestWith} is a small constraint solver,
- * which resolves conflicts by backtracking.
+ * <p>A start state describes the pages with which a test begins. It has one <em>value</em> for each of several
+ * properties, the <em>dimensions</em>. For example, {@code file=disk} is a value of the dimension {@code file}. Not all
+ * values go together: {@code file=disk} needs {@code tags=none}. A <em>conflict</em> is such a forbidden combination,
+ * and a state is valid if no conflict applies to it. {@link #nearestWith} is a small constraint solver, which resolves
+ * conflicts by backtracking.
  */
 public final class ValidStartStates {
     private final ValueConflicts conflicts;
@@ -25,14 +27,14 @@ public final class ValidStartStates {
         this.conflicts = new ValueConflicts(kernel);
     }
 
-    /** The values that no state has, each with the feature that the kernel lacks for it. */
+    /** Returns the values that this kernel cannot build, each with the feature that the kernel lacks for it. */
     public Map<Value, Feature> unsupported() {
         return conflicts.unsupported();
     }
 
     /** Whether a state is valid on this kernel. */
     public boolean contains(StartState state) {
-        // With all values fixed nothing can be repaired, so the search succeeds only for a valid state.
+        // If all values of the state are wanted, none may be changed. So there is a result only if the state is valid.
         return nearestWith(state, state.values()) != null;
     }
 
@@ -55,8 +57,8 @@ public final class ValidStartStates {
      * Changes {@code values} until no conflict applies, and returns whether that succeeded. If it fails, both arguments
      * are as before.
      *
-     * <p>It takes one conflict. To resolve it, one of the conflict's free dimensions must change. So it tries each
-     * other value in each of these dimensions, and calls itself to resolve the remaining conflicts.
+     * <p>The method picks one conflict. To resolve it, one of the conflict's free dimensions must change. So the method
+     * tries each other value in each of these dimensions, and calls itself to resolve the remaining conflicts.
      *
      * @param fixed the dimensions that must not change; the others are <em>free</em>
      */
@@ -68,12 +70,16 @@ public final class ValidStartStates {
         }
         for (int dimension : freeDimensions) {
             Value old = values.get(dimension);
-            // The recursion must not change this dimension again. It stays fixed for the rest of the loop too, since
-            // all its other values will then have been tried.
+            // The recursion must not change this dimension again. If no other value helps, the dimension stays fixed
+            // while the next ones are tried, since changing it is known to fail.
             fixed.set(dimension);
             for (Value other : Dimension.ALL.get(dimension).values()) {
+                if (other.equals(old)) {
+                    continue;
+                }
                 values.set(dimension, other);
-                if (!other.equals(old) && repair(values, fixed)) {
+                boolean repaired = repair(values, fixed);
+                if (repaired) {
                     return true;
                 }
             }
@@ -84,19 +90,22 @@ public final class ValidStartStates {
     }
 
     /**
-     * Finds the <em>tightest</em> conflict: among those that apply, the conflict with the fewest dimensions that are
-     * not fixed. Returns these dimensions. The list is empty if that conflict cannot be resolved, and null if no
-     * conflict applies.
+     * Finds the <em>tightest</em> of the conflicts that apply, which is the one with the fewest free dimensions.
+     *
+     * @return the free dimensions of that conflict. Empty if all its dimensions are fixed, so that it cannot be
+     *     resolved. Null if no conflict applies
      */
     private @Nullable List<Integer> freeDimensionsOfTightestConflict(List<Value> values, BitSet fixed) {
         List<Integer> tightest = null;
         for (Value value : values) {
             for (ValueConflicts.Conflict conflict : conflicts.of(value)) {
                 if (conflict.appliesTo(values)) {
+                    // A conflict involves the value's own dimension, and the dimension of each of its conditions.
                     List<Integer> freeDimensions = new ArrayList<>(List.of(value.dimension()));
                     conflict.conditions().forEach(condition -> freeDimensions.add(condition.dimension()));
                     freeDimensions.removeIf(fixed::get);
-                    // Later dimensions are changed first, so that a state keeps its backing and its folio if it can.
+                    // Change later dimensions first. The early ones, such as backing and folio size, are then kept if
+                    // possible.
                     freeDimensions.sort(Comparator.reverseOrder());
                     if (tightest == null || freeDimensions.size() < tightest.size()) {
                         tightest = freeDimensions;

@@ -6,9 +6,14 @@ import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
 /**
- * Numbers the combinations of {@link Dimension.Value}s that a {@link CoveringArray} must cover, so that a set of them
- * fits into a BitSet. A combination is a pair of values of any two dimensions, or a triple of values of dimensions that
- * describe the page itself.
+ * Numbers the combinations of values that the tests must cover, so that a {@link CoveringArray} can keep a set of them
+ * in a BitSet. A {@link Dimension} is a property of a test's pages, and a value is one choice for it, such as {@code
+ * folio=pmd}. A <em>combination</em> is one of these:
+ *
+ * <ul>
+ *   <li>a pair of values of any two dimensions;
+ *   <li>a triple of values of three dimensions that all describe the page itself, and not its surroundings.
+ * </ul>
  */
 final class ValueCombinations {
     private static final int VALUE_COUNT = Dimension.VALUES.size();
@@ -24,13 +29,14 @@ final class ValueCombinations {
             if (second.dimension() == value.dimension()) {
                 continue;
             }
-            // A pair is encoded as a triple that repeats its greater id.
+            // A pair is encoded as a triple that repeats its greater id: (3, 7) becomes (3, 7, 7).
             action.accept(encode(value.id(), second.id(), Math.max(value.id(), second.id())));
             if (!describesPage(value) || !describesPage(second)) {
                 continue;
             }
             for (Value third : others) {
-                // Requiring a later dimension for the third value visits each triple only once.
+                // The third value must come from a later dimension than the second, or each triple would be visited
+                // twice.
                 if (third.dimension() > second.dimension()
                         && third.dimension() != value.dimension()
                         && describesPage(third)) {

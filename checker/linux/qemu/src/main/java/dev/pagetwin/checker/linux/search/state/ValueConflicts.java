@@ -14,14 +14,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Lists the reasons why a {@link Dimension.Value}, such as {@code folio=pmd}, cannot be part of a start state on one
- * kernel. {@link ValidStartStates} uses the list to tell valid states from invalid ones. A conflict comes from one of
- * three places:
+ * Lists which properties cannot be combined in the start state of a kernel test. A start state describes the test's
+ * pages by one <em>value</em> for each <em>dimension</em>. For example, {@code folio=pmd} is a value of the dimension
+ * {@code folio}. A <em>conflict</em> is a reason why a value cannot be used in some states. There are three kinds:
  *
  * <ul>
- *   <li>a {@code needs} line of {@code dimensions.txt};
- *   <li>a feature that the value needs, and that the kernel does not have;
- *   <li>another value whose settings or calls the kernel or the guest's executor cannot combine with this one.
+ *   <li>The value has a {@code needs} line in {@code dimensions.txt}, and the state does not meet it.
+ *   <li>The value needs a feature that this kernel does not have.
+ *   <li>The state has another value, and the kernel or the executor cannot combine the two. The <em>executor</em> is
+ *       the program that makes a test's calls inside the guest.
  * </ul>
  */
 final class ValueConflicts {
@@ -32,8 +33,8 @@ final class ValueConflicts {
     private static final int HALF_DIMENSION = StartState.DEFAULT.get("half").dimension();
 
     /**
-     * A reason why a value cannot be used. It applies to each state in which all of its conditions hold. A condition
-     * says which values one dimension has, such as {@code folio=pmd}.
+     * A conflict of one value. It applies to each state in which all of its conditions hold. A condition restricts one
+     * dimension, as in {@code place!=swap}.
      */
     record Conflict(List<Condition> conditions) {
         static final Conflict ALWAYS = new Conflict(List.of());
@@ -54,23 +55,24 @@ final class ValueConflicts {
     private final Map<Value, Feature> unsupported = new LinkedHashMap<>();
 
     ValueConflicts(Capabilities kernel) {
+        // For each value, the program's first two calls (setup and mmap) if only that value's settings are applied.
         List<Mapping> mappings = Dimension.VALUES.stream()
                 .map(value -> Mapping.of(kernel, List.of(value)))
                 .toList();
         for (Value value : Dimension.VALUES) {
-            List<Conflict> ruledOutBy = violationsOfNeeds(value);
+            List<Conflict> conflicts = violationsOfNeeds(value);
             Mapping mapping = mappings.get(value.id());
-            Program buildingValue = new Program(mapping.setup(), List.of(mapping.mmap())).followedBy(callsOf(value));
-            Feature missing = kernel.missingFeatureFor(buildingValue);
+            Program programOfValue = new Program(mapping.setup(), List.of(mapping.mmap())).followedBy(callsOf(value));
+            Feature missing = kernel.missingFeatureFor(programOfValue);
             if (missing == null) {
                 for (Value other : incompatibleValues(kernel, value, mappings)) {
-                    ruledOutBy.add(new Conflict(List.of(Condition.is(other))));
+                    conflicts.add(new Conflict(List.of(Condition.is(other))));
                 }
             } else {
                 unsupported.put(value, missing);
-                ruledOutBy.add(Conflict.ALWAYS);
+                conflicts.add(Conflict.ALWAYS);
             }
-            conflictsByValue.add(ruledOutBy);
+            conflictsByValue.add(conflicts);
         }
     }
 
@@ -78,7 +80,7 @@ final class ValueConflicts {
         return conflictsByValue.get(value.id());
     }
 
-    /** The values that no state has, each with the feature that the kernel lacks for it. */
+    /** Returns the values that this kernel cannot build, each with the feature that the kernel lacks for it. */
     Map<Value, Feature> unsupported() {
         return unsupported;
     }
@@ -88,7 +90,8 @@ final class ValueConflicts {
      *
      * <p>A line has the form "if the <em>guard</em> holds, these conditions are required". The guard is a list of
      * conditions, and may be empty. Each required condition gives one conflict, which applies if the guard holds and
-     * the required condition does not.
+     * the required condition does not. For example, {@code needs [backing!=shared] folio=small} gives a conflict with
+     * the conditions {@code folio!=small} and {@code backing!=shared}.
      */
     private static List<Conflict> violationsOfNeeds(Value value) {
         List<Conflict> violations = new ArrayList<>();

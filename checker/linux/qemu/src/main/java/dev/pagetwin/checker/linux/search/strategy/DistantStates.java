@@ -16,22 +16,34 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The part of the directed search that makes large jumps between start states. It has two kinds of job:
+ * A test generator that tries calls in start states far from those tested so far. A <em>start state</em> describes the
+ * pages with which a test begins, by a list of <em>values</em> such as {@code folio=pmd} and {@code place=swap}. A
+ * {@link Transition} is one earlier test: a call, and the state in which it was made.
+ *
+ * <p>Each batch of tests is of one of two kinds:
  *
  * <ul>
- *   <li>Mostly it takes transitions from the corpus, and repeats each call in a state with many other values.
- *   <li>Otherwise it makes many arbitrary calls in the next of the covering start states, which together have every
- *       pair of values. It does so in half of its jobs while a changed function has not run, and always if there is no
- *       patch or the corpus is empty.
+ *   <li>A <em>directed</em> batch takes earlier tests that have found something new. It repeats the call of each in a
+ *       state in which many values are changed.
+ *   <li>An <em>undirected</em> batch makes many arbitrary calls in one of the {@link #coveringStarts}.
  * </ul>
  */
 final class DistantStates extends TransitionSource {
+    /** How many values {@link #drawTargetState} draws to change a start state. */
     private static final int VALUES_CHANGED = 12;
 
+    /** Start states in which every valid pair of values occurs at least once. They are used in rotation. */
     private final List<StartState> coveringStarts;
+
+    /** Whether this generator stops once a call has run code that the patch changes. */
     private final boolean endsAtPatch;
+
+    /** Supplies the earlier tests for directed batches. */
     private final CorpusQueue queue;
+
+    /** How often each value has been tried, for each path through the patch's code. The key is a hash of the path. */
     private final Map<Integer, TryCounts<Dimension.Value>> triedValuesByPath = new HashMap<>();
+
     private int startsUsed;
 
     DistantStates(TransitionPlanner planner, List<StartState> coveringStarts) {
@@ -46,7 +58,8 @@ final class DistantStates extends TransitionSource {
     }
 
     /**
-     * A source that ends once a call has run the patch. Other strategies need such a call, and the index may have none.
+     * Returns a generator that stops once a call has run code that the patch changes. Other generators need such a call
+     * to start from, and none may be known when the search begins.
      */
     static DistantStates untilPatchRuns(TransitionPlanner planner, List<StartState> coveringStarts) {
         return new DistantStates(planner, coveringStarts, /* endsAtPatch= */ true);
@@ -57,9 +70,10 @@ final class DistantStates extends TransitionSource {
         if (endsAtPatch && corpus.hasRunPatchWithoutInjection()) {
             return List.of();
         }
-        boolean undirected =
+        // The corpus holds the search's results so far. A directed batch needs a patch, and an earlier test to repeat.
+        boolean mustBeUndirected =
                 !corpus.kernels().hasChangedCode() || corpus.novelTransitions().isEmpty();
-        if (undirected || dice.oneIn(corpus.maxUsefulDistance() == Distance.ELSEWHERE ? 2 : 10)) {
+        if (mustBeUndirected || drawsUndirectedBatch()) {
             return List.of(anyCallsIn(new State(nextStart())));
         }
         List<TransitionPlan> plans = new ArrayList<>();
@@ -70,16 +84,23 @@ final class DistantStates extends TransitionSource {
         return plans;
     }
 
+    /** Chooses an undirected batch one time in 2 while some changed function has not run, and later one time in 10. */
+    private boolean drawsUndirectedBatch() {
+        boolean someChangedFunctionHasNotRun = corpus.maxUsefulDistance() == Distance.ELSEWHERE;
+        return dice.oneIn(someChangedFunctionHasNotRun ? 2 : 10);
+    }
+
+    /** Plans an undirected batch: a test of the state without any call, and the calls ("moves") tried least so far. */
     private TransitionPlan anyCallsIn(State state) {
         List<Move> moves = new ArrayList<>(List.of(Move.NO_CALL));
-        moves.addAll(planner.leastTriedMoves(state, move -> true, MANY_CALLS));
+        moves.addAll(planner.leastTriedMoves(state, /* wanted= */ move -> true, MANY_CALLS));
         return planner.plan(state, moves, TransitionChecks.READ_BACK_IF_PATCH_RAN);
     }
 
     /**
-     * Draws the start state towards which a transition's state is changed: a covering state, or the transition's own
-     * with the values that its path has tried least. Covering states alone would rarely have a value with many
-     * conflicts.
+     * Draws the start state from which a repeated test takes its new values. One time in three, that is the next of the
+     * {@link #coveringStarts}. These rarely have a value that conflicts with many other values. So the other times, it
+     * is the test's own start state, changed to the values that have been tried least.
      */
     private StartState drawTargetState(Transition transition) {
         if (dice.oneIn(3)) {
@@ -87,7 +108,8 @@ final class DistantStates extends TransitionSource {
         }
         TryCounts<Dimension.Value> tries =
                 triedValuesByPath.computeIfAbsent(transition.reach().path(), absent -> new TryCounts<>());
-        return transition.from().start().with(tries.takeLeastTried(dice.shuffled(Dimension.VALUES), VALUES_CHANGED));
+        List<Dimension.Value> leastTried = tries.takeLeastTried(dice.shuffled(Dimension.VALUES), VALUES_CHANGED);
+        return transition.from().start().with(leastTried);
     }
 
     private StartState nextStart() {

@@ -18,16 +18,27 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The breadth-first search of {@code explore}. In each state it makes all {@link AvailableMoves}. The state after each
- * state-changing move joins the frontier, unless an equal state was reached before. A test has at most {@code depth}
- * moves.
+ * The test generator of the command {@code explore}: a breadth-first search that tries every possible call in every
+ * state that it reaches.
+ *
+ * <p>A <em>move</em> is a call on the folio under test. A <em>state</em> is a start state, such as "a swapped-out
+ * shared folio", followed by some moves. A {@link Transition} is one test: one move, made in one state. A few moves are
+ * marked as state-changing, and only these lead to further states that are explored.
  */
 final class EveryCall extends TransitionSource {
-    /** States with the same start and the same {@link JobResult.TestedTransition#key} count as one. */
+    /**
+     * Recognises a state that was reached before.
+     *
+     * @param observed a digest of the state's VMAs and pages
+     */
     private record StateKey(StartState start, String observed) {}
 
+    /** The most moves that a test makes after its start state. */
     private final int depth;
+
+    /** The states that have been reached, and whose moves are yet to be tried. */
     private final Deque<State> frontier;
+
     private final Set<StateKey> reached = new HashSet<>();
 
     EveryCall(TransitionPlanner planner, List<StartState> starts, int depth) {
@@ -43,31 +54,33 @@ final class EveryCall extends TransitionSource {
             return List.of();
         }
         AvailableMoves available = planner.availableMoves(state);
-        // Only a full comparison gives the key of the state that a move leads to.
+        // To recognise the state after a move, we need its key. The check COMPARE always computes that key.
         List<Move> movesNeedingKey = new ArrayList<>();
         if (state.moveCount() == 0) {
+            // A test without a call gives the key of the start state itself.
             movesNeedingKey.add(Move.NO_CALL);
         }
-        if (state.moveCount() < depth - 1) {
+        boolean exploresNextStates = state.moveCount() + 1 < depth;
+        if (exploresNextStates) {
             movesNeedingKey.addAll(available.stateChanging());
         }
         List<Move> otherMoves = new ArrayList<>(available.all());
         otherMoves.removeAll(movesNeedingKey);
+        // If there is a patch, the other moves are compared with the unpatched kernel only if they run changed code.
+        TransitionChecks checksOfOtherMoves =
+                corpus.kernels().hasChangedCode() ? TransitionChecks.COMPARE_IF_PATCH_RAN : TransitionChecks.COMPARE;
         return List.of(
                 new TransitionPlan(state, movesNeedingKey, TransitionChecks.COMPARE),
-                new TransitionPlan(
-                        state,
-                        otherMoves,
-                        corpus.kernels().hasChangedCode()
-                                ? TransitionChecks.COMPARE_IF_PATCH_RAN
-                                : TransitionChecks.COMPARE));
+                new TransitionPlan(state, otherMoves, checksOfOtherMoves));
     }
 
+    /** Sets no limit on the work of a job, so that all moves of a state are tried. */
     @Override
     long stepsPerJob() {
         return Long.MAX_VALUE;
     }
 
+    /** Adds the new states that a job's tests have reached to the frontier. */
     @Override
     public void learn(Job job, JobResult result) {
         super.learn(job, result);
@@ -75,6 +88,7 @@ final class EveryCall extends TransitionSource {
             Transition transition = tested.transition();
             if (buildsState(transition)) {
                 boolean isNew = reached.add(new StateKey(transition.from().start(), tested.key()));
+                // A test without a call has only reached its start state, which is explored already.
                 if (isNew && transition.hasCall()) {
                     frontier.add(transition.after());
                 }
