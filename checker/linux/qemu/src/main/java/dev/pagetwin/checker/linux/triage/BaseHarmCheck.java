@@ -12,19 +12,20 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds out for the {@link Judge} whether the programs of a finding show a possible security bug of the base, the
- * kernel without the patch. Such programs might work against released kernels, and must stay private. Even programs
- * that fail harmlessly on the patched kernel may crash the base.
+ * Finds out whether a failing test is safe to publish. A {@link Finding} is a failure with the test programs that cause
+ * it. It is <i>harmful</i> if its programs show a possible security bug of the <i>base</i>, the kernel without the
+ * patch. Such programs might work against released kernels, and must stay private. Even programs that fail harmlessly
+ * on the patched kernel may crash the base.
  *
- * <p>The command {@code linux replay} tries other timings of a published program: other delays of its races, and other
- * failed allocations. So those timings must be harmless too.
+ * <p>The <i>timing</i> of a program is when its racing threads start, and which of its allocations are made to fail.
+ * The command {@code linux replay} tries other timings of a published program, so those must be harmless too.
  */
 final class BaseHarmCheck {
     private final Runner base;
     private final BaseKnowledge baseBugs;
     private final Stop stop;
 
-    /** The findings whose programs show a possible security bug of the base with another timing. */
+    /** The findings that are harmful with another timing. */
     private final Set<Finding> harmfulWhenRetimed = new HashSet<>();
 
     BaseHarmCheck(Runner base, BaseKnowledge baseBugs, Stop stop) {
@@ -33,7 +34,9 @@ final class BaseHarmCheck {
         this.stop = stop;
     }
 
-    /** Whether the programs show a possible security bug when run on the base now, or have done so when retimed. */
+    /**
+     * Whether a finding is harmful. Unless another timing has already shown that, this runs its programs on the base.
+     */
     boolean mayHarm(Finding finding) {
         return harmfulWhenRetimed.contains(finding) || showsSecurityBug(finding);
     }
@@ -43,26 +46,32 @@ final class BaseHarmCheck {
     }
 
     /**
-     * Runs the programs on the base with each timing that {@code linux replay} would try, unless the log shows that a
-     * {@link BaseInquiry} has done so. After an interrupt there is no time to check, so the finding counts as harmful.
+     * Runs the programs on the base with each timing that {@code linux replay} would try, and records the finding if
+     * one of them is harmful. After an interrupt there is no time to check, so the finding counts as harmful.
+     *
+     * @param log what has been tried for this finding so far. If it includes all those timings, they do not run again.
      */
     void checkUntriedTimings(Finding finding, List<Attempt> log) {
         boolean isAlreadyChecked = log.stream().anyMatch(BaseHarmCheck::hasTriedAllTimings) && !stop.shouldStop();
         if (isAlreadyChecked || !Timing.dependsOnTiming(finding)) {
             return;
         }
-        if (stop.shouldStop()
+        boolean isHarmful = stop.shouldStop()
                 || Timing.variants(base, finding, Timing.DEFAULT_BUDGET)
-                        .anyMatch(variant -> stop.shouldStop() || showsSecurityBug(variant))) {
+                        .anyMatch(variant -> stop.shouldStop() || showsSecurityBug(variant));
+        if (isHarmful) {
             harmfulWhenRetimed.add(finding);
         }
     }
 
-    /** Whether an attempt is a sweep of timings that has not stopped early, at a timing with which the base fails. */
+    /**
+     * Whether an entry of the log says that the other timings have all run on the base. The answer FAILS means that
+     * they have not, since the runs stop at the first timing with which the base fails.
+     */
     private static boolean hasTriedAllTimings(Attempt attempt) {
-        return attempt instanceof Attempt.OnBase asked
-                && asked.question() == Question.OTHER_TIMING
-                && asked.answer() != Answer.FAILS;
+        return attempt instanceof Attempt.OnBase onBase
+                && onBase.question() == Question.OTHER_TIMING
+                && onBase.answer() != Answer.FAILS;
     }
 
     /** Whether the programs of a finding crash the base, or give it a failure that could be a security bug. */
@@ -71,8 +80,8 @@ final class BaseHarmCheck {
         if (onBase == null || onBase.kind() == Failure.Kind.LEAK) {
             return false;
         }
-        // If the programs use a call that the base does not have, wrong values on the base are to be expected, and show
-        // no bug.
+        // If the programs use a system call that the base does not have, wrong results on the base are to be expected,
+        // and show no bug.
         return onBase.includesCrash() || (onBase.mayBeSecurityBug() && !baseBugs.lacksCallOf(base, finding));
     }
 }

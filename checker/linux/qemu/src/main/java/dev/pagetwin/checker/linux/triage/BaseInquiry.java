@@ -25,27 +25,36 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Looks for a failure on the base, the kernel without the patch, as the last stage of a {@link Judge}'s work. The
- * failure repeats on the patched kernel, and the same programs do not show it on the base.
+ * Decides whether a patch is to blame for a failure, as the last stage of a {@link Judge}'s work. At this stage, the
+ * failure repeats on the patched kernel. The same test programs do not show it on the <i>base</i>, the kernel without
+ * the patch.
  *
  * <p>The base may have the bug all the same, since even a harmless patch shifts timing, page frames and allocations. So
- * the inquiry varies the programs in the ways that {@link #judge} lists. The result is {@link Known} if the base has
- * the bug, {@link New} if the patch is to blame, and {@link Unconfirmed} if the runs prove neither.
+ * the inquiry runs <i>variants</i>, slightly changed copies of the programs, on the base. {@link #judge} lists the
+ * questions that it asks. The result is {@link Known} if the base has the bug, {@link New} if the patch is to blame,
+ * and {@link Unconfirmed} if the runs prove neither.
+ *
+ * <p>Leaks are found by the <i>leak check</i>. It repeats a program many times, and reads the kernel's counters in
+ * between. More <i>leak readings</i> therefore mean more repetitions.
  */
 final class BaseInquiry {
+    /** The failure with the two kernels. It tells whether another run has shown the same failure. */
     private final DisputedFailure disputed;
+
     private final Runner patched;
     private final Runner base;
+    /** The bugs that the base is already known to have, and its features. */
     private final BaseKnowledge baseBugs;
+    /** Runs variants until one shows the bug, and logs each question with its answer. */
     private final BaseSweeps sweeps;
 
-    /** The failure of the patched kernel, with its programs. */
+    /** The failure of the patched kernel, with the programs that cause it. */
     private final Finding finding;
 
-    /** The finding without the calls after its failure. */
+    /** The same finding, with the program cut off after the failing call. */
     private final Finding trimmed;
 
-    /** Whether another timing of the programs has shown a possible security bug of the base. */
+    /** Whether a variant in {@link #tryOtherTimings} has shown a possible security bug of the base. */
     private boolean timingHarmsBase;
 
     BaseInquiry(DisputedFailure disputed, Stop stop) {
@@ -60,7 +69,7 @@ final class BaseInquiry {
 
     /**
      * Asks the questions in order, the cheap ones first. Each returns a judgement if it settles the matter, and is
-     * empty otherwise.
+     * empty otherwise. The last question, {@link NearbyInquiry}, tries programs with one call added, dropped or moved.
      */
     TriageResult judge() {
         Judgement judgement = tryMoreRepetitions()
@@ -74,19 +83,19 @@ final class BaseInquiry {
         return new TriageResult(judgement, sweeps.attempts());
     }
 
-    /** Whether {@link #judge} has found a timing with which the programs show a possible security bug of the base. */
+    /** Whether {@link #judge} has seen a possible security bug of the base while it tried other timings. */
     boolean timingHarmsBase() {
         return timingHarmsBase;
     }
 
     /**
-     * The leak check repeats a program's calls many times, and a known crash of the base may need those repetitions.
-     * If the patched kernel has crashed in the leak check, this gives the base the full number of repetitions too.
+     * Runs the full leak check on the base, if the patched kernel has crashed during its leak check and the base is
+     * known to have such a crash. The base may simply need more repetitions to crash.
      */
     private Optional<Judgement> tryMoreRepetitions() {
         Failure failure = finding.failure();
-        // Calls count from 1. A failure at call 0 belongs to no call of the program.
-        boolean crashedInLeakCheck = failure.includesCrash() && failure.call() == 0 && disputed.leakReadings() != 0;
+        boolean crashedInLeakCheck =
+                failure.includesCrash() && failure.call() == Failure.NO_CALL && disputed.leakReadings() != 0;
         if (!baseBugs.hasBugCovering(finding) || !crashedInLeakCheck) {
             return Optional.empty();
         }
@@ -101,9 +110,15 @@ final class BaseInquiry {
     }
 
     /**
-     * Looks whether the base fails on the same programs in another way. The patch is not blamed if the base crashes, or
-     * if the base's failure accounts for that of the patched kernel. Otherwise, if different checks have found the two
-     * failures, the kernels cannot be compared. If the same check has found them, the inquiry goes on.
+     * Looks whether the base fails on the same programs in another way. Each failure has a source, the check that has
+     * noticed it, such as the check of observed values or of page tables. If the base does fail:
+     *
+     * <ul>
+     *   <li>The patch is excused if the base crashes. It is also excused if the base's failure accounts for the patched
+     *       kernel's: it has the same source, comes no later, and is no milder.
+     *   <li>Otherwise, if the sources differ, the kernels cannot be compared, and the failure is unconfirmed.
+     *   <li>Otherwise the inquiry goes on.
+     * </ul>
      */
     private Optional<Judgement> lookForOtherFailure() {
         Failure onBase = baseFailureExceptLeak(trimmed);
@@ -112,7 +127,7 @@ final class BaseInquiry {
             return Optional.empty();
         }
         if (baseBugs.lacksCallOf(base, finding)) {
-            // The base fails only because it does not have one of the calls, which excuses nothing.
+            // The base fails only because it does not support one of the calls. That does not excuse the patch.
             sweeps.logWithoutVariants(Question.OTHER_FAILURE, Answer.LACKS_A_CALL);
             return Optional.of(new New(finding));
         }
@@ -154,12 +169,14 @@ final class BaseInquiry {
 
     /** Varies the delays of the races, and which allocation is made to fail (the argument fail-nth). */
     private Optional<Judgement> tryOtherTimings() {
+        // The budget limits the work that the variants may take. A possible security bug can get a larger budget.
         int budget = disputed.deservesExhaustiveSweeps() ? BaseSweeps.EXHAUSTIVE_BUDGET : Timing.DEFAULT_BUDGET;
         Stream<Finding> variants = Timing.variants(base, trimmed, budget);
         Finding retimed = sweeps.findInAll(Question.OTHER_TIMING, budget, variants, this::baseShowsRetimed);
         if (retimed == null) {
             return Optional.empty();
         }
+        // Even if the base leaks on one error path, the patch may have added another error path that leaks.
         if (countLeakingErrorPaths(patched, finding) > countLeakingErrorPaths(base, retimed)) {
             return unconfirmed(Reason.MORE_ERROR_PATHS);
         }
@@ -167,7 +184,8 @@ final class BaseInquiry {
     }
 
     /**
-     * Whether the base shows the failure in a variant. Also notes if the variant shows any possible security bug there.
+     * Whether the base shows the failure in a variant. Also sets {@link #timingHarmsBase} if the run shows any possible
+     * security bug.
      */
     private boolean baseShowsRetimed(Finding variant) {
         List<Failure> failures = variant.runOn(base, disputed.leakReadings()).allFailures();
@@ -177,8 +195,7 @@ final class BaseInquiry {
     }
 
     /**
-     * Counts the values of fail-nth with which a kernel has the leak; 0 for any other failure. A patch that adds a
-     * leaking error path is to blame even if the base already has another leaking error path.
+     * Makes each allocation fail in turn, and counts how many of these runs have the leak. 0 if the failure is no leak.
      */
     private long countLeakingErrorPaths(Runner runner, Finding leak) {
         if (!disputed.isLeak()) {
@@ -193,8 +210,8 @@ final class BaseInquiry {
     /** Starts the program later, and so with other page frames. */
     private Optional<Judgement> tryOtherFrames() {
         if (disputed.isLeak()) {
-            // The variants below run an extra program, which could fill a cache. The short leak check of a variant
-            // would mistake that for the leak.
+            // The variants below run an extra program, which could make a cache grow. Variants get only a short leak
+            // check, which would mistake that growth for the leak.
             return Optional.empty();
         }
         // Each disturbance runs another program first, which shifts the time and the free page frames.
@@ -230,7 +247,9 @@ final class BaseInquiry {
         return hasAllFeatures && program.equals(program.withoutUndefinedCalls());
     }
 
-    /** Variants of the program's setup, each with one setting for swap or reclaim changed. */
+    /**
+     * Returns copies of the program's setup, its line of settings. Each copy changes one setting for swap or reclaim.
+     */
     private List<Call> otherSetups() {
         Call setup = trimmed.program().setup();
         List<Call> setups = new ArrayList<>();
@@ -256,7 +275,10 @@ final class BaseInquiry {
         return failsLater ? unconfirmed(Reason.BASE_FAILS_LATER) : Optional.empty();
     }
 
-    /** Runs programs on the base, and returns their first failure unless that is a leak; else null. */
+    /**
+     * Runs programs on the base, and returns their first failure. Returns null if they pass, or if that failure is a
+     * leak.
+     */
     private @Nullable Failure baseFailureExceptLeak(Finding programs) {
         Failure failure = programs.runOn(base, Runner.FEW_LEAK_READINGS).failure();
         return failure == null || failure.kind() == Failure.Kind.LEAK ? null : failure;

@@ -15,31 +15,38 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a {@link Judge} knows of the base, the kernel without the patch: its features, and its bugs. A bug is
- * <i>listed</i> if the baseline file has it, and <i>confirmed</i> if the judge has seen it on the base. A bug's
- * {@link Signature} is the <i>title</i> of its failure with its <i>prerequisites</i>, the features that a program must
- * use to trigger it.
+ * What a {@link Judge} knows of the <i>base</i>, the kernel without the patch: its features, and its bugs. The bugs
+ * come from two places: the <i>baseline</i>, which is a file that lists known bugs, and the judge's own runs of the
+ * base.
+ *
+ * <p>A bug is identified by a {@link Signature}, such as {@code lost data with fork, zswap}. Here "lost data" is the
+ * <i>title</i> of the failure. The rest are its <i>prerequisites</i>, which a test program must use to trigger the bug.
+ * A bug <i>covers</i> a failure if their titles are equal, and the failing program uses all the bug's prerequisites. A
+ * {@link Finding} is a failure with the programs that cause it.
  */
 final class BaseKnowledge {
     private final List<Signature> baseline;
-    private final Set<Signature> confirmed = new HashSet<>();
+    /** The bugs that the judge has seen on the base. */
+    private final Set<Signature> seenOnBase = new HashSet<>();
 
-    /** The shortest program with which the base has failed, for each failure. */
+    /** For each title with which the base has failed, the finding with the shortest program. */
     private final Map<Failure.Identity, Finding> examples = new LinkedHashMap<>();
 
+    /** The features of the base; null until they are first needed. */
     private @Nullable Capabilities features;
 
     BaseKnowledge(List<Signature> baseline) {
         this.baseline = baseline;
     }
 
+    /** Returns what the base has shown so far, so that it can be passed on to the judge of a later search. */
     BaseFailures failures() {
-        return new BaseFailures(List.copyOf(confirmed), List.copyOf(examples.values()));
+        return new BaseFailures(List.copyOf(seenOnBase), List.copyOf(examples.values()));
     }
 
     /**
-     * Whether the base does not have a call of these programs. It then fails on them, which says nothing about the
-     * patch.
+     * Whether the programs make a call that the base does not support. The base is then bound to fail on them, so its
+     * failure says nothing about the patch.
      */
     boolean lacksCallOf(Runner base, Finding finding) {
         Capabilities ofBase = features(base);
@@ -58,7 +65,7 @@ final class BaseKnowledge {
 
     /** Records a bug that the judge has seen on the base. */
     void noteSeenOnBase(Signature signature) {
-        confirmed.add(signature);
+        seenOnBase.add(signature);
     }
 
     /** Records a program with which the base has failed. */
@@ -76,27 +83,29 @@ final class BaseKnowledge {
         return example == null ? List.of() : example.program().calls();
     }
 
-    /** Whether the baseline accepts this title with any program. */
+    /** Whether the baseline lists this failure's title without prerequisites, and so covers it in any program. */
     boolean baselineAcceptsTitle(Failure failure) {
         return baseline.contains(Signature.of(failure));
     }
 
+    /** Whether a bug in the baseline covers the failure. */
     boolean isInBaseline(Finding finding) {
         return baseline.stream().anyMatch(known -> known.covers(finding.signature()));
     }
 
+    /** Whether a bug that the judge has seen on the base covers the failure. */
     boolean wasSeenOnBase(Finding finding) {
-        return confirmed.stream().anyMatch(known -> known.covers(finding.signature()));
+        return seenOnBase.stream().anyMatch(known -> known.covers(finding.signature()));
     }
 
-    /** Whether a listed or confirmed bug has this title, and needs no prerequisite that the program lacks. */
+    /** Whether any known bug covers the failure. */
     boolean hasBugCovering(Finding finding) {
         return isInBaseline(finding) || wasSeenOnBase(finding);
     }
 
     /**
-     * Whether the base has failed with this title, or a listed bug needs at most one prerequisite more than the program
-     * has.
+     * A looser form of {@link #hasBugCovering}. It is also true if the base has failed with this title in any program,
+     * or if a bug in the baseline would cover the failure but for one missing prerequisite.
      */
     boolean hasBugResembling(Finding finding) {
         Signature signature = finding.signature();

@@ -13,10 +13,13 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the sweeps of a {@link BaseInquiry}, and keeps the log of its questions and answers. A <i>sweep</i> runs
- * variants of the failing programs on the base, the kernel without the patch, until one of them shows the bug.
+ * Runs sweeps for a {@link BaseInquiry}, which looks for a failure of the patched kernel on the <i>base</i>, the kernel
+ * without the patch. A <i>sweep</i> runs variants of the failing test programs on the base, until one of them shows the
+ * bug. Each variant is a {@link Finding}, and a {@link Question} says what is varied, such as the timing. This class
+ * also keeps the log of the questions and their answers.
  *
- * <p>Budgets are in the unit of {@link Runner#cost()}, the cost of an average call.
+ * <p>A <i>budget</i> limits the work of a sweep. Its unit is that of {@link Runner#cost()}, the work done so far: an
+ * average call of a test program costs 1.
  */
 final class BaseSweeps {
     /** The budget for a sweep that must run to its end. Only programs with very slow calls use it up. */
@@ -41,16 +44,19 @@ final class BaseSweeps {
     }
 
     /**
-     * Returns the first variant that shows the bug, or null. Only the end of the stream or an interrupt stops the
-     * sweep.
+     * Returns the first variant that shows the bug, or null. Unlike {@link #findWithinBudget}, this method does not
+     * enforce the budget. It runs until the stream ends or the user interrupts.
      *
-     * @param budget the cost at which the stream ends by itself. A sweep that reaches it is logged as unfinished.
+     * @param budget the budget that the stream itself enforces, by ending early. If the sweep spends it and finds
+     *     nothing, the sweep is logged as unfinished.
      */
     @Nullable
     Finding findInAll(Question question, int budget, Stream<Finding> variants, Predicate<Finding> showsBug) {
         long limit = base.cost() + budget;
+        // Noise.decide tests the variants in order, until one shows the bug. That variant is the decision's witness.
         Noise.Decision<Finding> decision =
                 Noise.decide(variants, variant -> Noise.Sighting.of(showsBug.test(variant)), stop);
+        // The decision is "real" if the stream has ended without a witness, so that the kernels really differ.
         boolean foundNothing = decision.isReal();
         int variantsTried = decision.answered();
         boolean hadNoVariants = foundNothing && variantsTried == 0;

@@ -17,9 +17,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The part of a {@link Judge}'s work that needs the base, the kernel without the patch. It takes a failure that repeats
- * on the patched kernel, shrinks it, and looks for it on the base. Each bug that the base shows is remembered in the
- * {@link BaseKnowledge}.
+ * Helps a {@link Judge} to decide whether a patch is to blame for a failure. This class does the work that needs the
+ * <i>base</i>, the kernel without the patch. It takes a {@link Finding}, which is a failure of the patched kernel with
+ * the test programs that cause it. It shrinks the programs, and looks for the failure on the base. Each bug that the
+ * base shows is remembered in the {@link BaseKnowledge}.
+ *
+ * <p>A judgement is {@link Known} if the base has the bug too. The parameter {@code log} collects what was tried, for
+ * the report.
  */
 final class BaseTrial {
     private final Runner patched;
@@ -35,6 +39,7 @@ final class BaseTrial {
     private final ReportingShrinker shrinker;
     private final TriageProgress progress;
     private final Stop stop;
+    /** Knows which programs may show a security bug of the base, and so must stay private. */
     private final BaseHarmCheck harmCheck;
 
     /** Caches the result of each {@link BaseInquiry}, since many failures shrink to the same program. */
@@ -74,15 +79,19 @@ final class BaseTrial {
         return fails;
     }
 
-    /** Shrinks a failure that the base does not show with the same programs, and judges the shrunk programs. */
+    /**
+     * Shrinks the programs of a failure, and then judges them with {@link #inquire}.
+     *
+     * @param repeated a failure that has repeated on the patched kernel, and whose programs do not show it on the base
+     */
     Judgement shrinkAndInquire(Finding repeated, List<Attempt> log) {
         Finding shrunk = shrinker.shrink(
                 repeated, ReportingShrinker.ACCEPT_EVERY_CANDIDATE, ReportingShrinker.NONE_LOOKS_KNOWN, log);
         if (failsAlikeAndLog(shrunk, Question.SHRUNK_PROGRAM, log)) {
             if (shrunk.failure().source().hasKernelStack() && !runsChangedLines(shrunk)) {
-                // This failure names a kernel function, as a crash does, and the shrunk program causes it on both
-                // kernels without running any changed line. So the bug is old. The longer program has passed on the
-                // base only because its other calls hid the bug there.
+                // The failure names a kernel function, as a crash does. The shrunk program causes it on both kernels,
+                // and runs no changed line. So the bug is old. The longer program passed on the base only because its
+                // other calls hid the bug there.
                 return sameOnBase(shrunk);
             }
             // Shrinking has turned the failure into a bug that the base has too. Shrink again, and this time reject
@@ -90,12 +99,15 @@ final class BaseTrial {
             baseBugs.noteSeenOnBase(shrunk.signature());
             baseBugs.addExample(shrunk);
             shrunk = shrinker.shrink(
-                    repeated, next -> !next.failsAlikeOn(base), ReportingShrinker.NONE_LOOKS_KNOWN, log);
+                    repeated, candidate -> !candidate.failsAlikeOn(base), ReportingShrinker.NONE_LOOKS_KNOWN, log);
         }
         return inquire(shrunk, log);
     }
 
-    /** Tries variants on the base, unless the failure is a known bug and its programs never run the patch. */
+    /**
+     * Judges a failure with a {@link BaseInquiry}, which runs variants of the programs on the base. The inquiry is
+     * skipped if the base is known to have such a bug, and the programs run no line that the patch changes.
+     */
     Judgement inquire(Finding finding, List<Attempt> log) {
         progress.showTryingBase();
         if (stop.shouldStop()) {
@@ -110,7 +122,10 @@ final class BaseTrial {
         return result.judgement();
     }
 
-    /** Runs a {@link BaseInquiry}, and notes if it has found a timing that harms the base. */
+    /**
+     * Runs a {@link BaseInquiry}. Among other things, it varies the timing of races. If that reveals a possible
+     * security bug of the base, the {@link #harmCheck} is told.
+     */
     private TriageResult runInquiry(Finding finding) {
         BaseInquiry inquiry = new BaseInquiry(DisputedFailure.of(patched, base, kernel, baseBugs, finding), stop);
         TriageResult result = inquiry.judge();
@@ -134,8 +149,8 @@ final class BaseTrial {
     }
 
     /**
-     * Whether the programs execute any of this code. If the kernel crashes later, while a leak counter is read, the
-     * code of that read counts too.
+     * Whether the programs execute any of these instructions. After the programs, the check for leaks reads counters
+     * from the kernel's files. If the failure is a crash in such a read, the instructions of that read count too.
      */
     private static boolean executes(Runner runner, Finding finding, BitSet code) {
         if (runner.coverageOf(finding.programs()).intersects(code)) {

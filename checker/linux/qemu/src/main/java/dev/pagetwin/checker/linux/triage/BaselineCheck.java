@@ -14,24 +14,30 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Checks the lines of a baseline, the file of known bugs, for misspelt prerequisites. A line such as
- * {@code lost data with frok} would silently match no failure. See {@link Signature}.
+ * Checks the lines of a <i>baseline</i>, the file of known bugs, for misspellings. Each line is a {@link Signature},
+ * such as {@code lost data with fork, zswap}. Before "with" comes the <i>title</i> of a failure. After it come the
+ * <i>prerequisites</i>, the unusual calls and settings that a test program needs to cause the failure. Without this
+ * check, a line such as {@code lost data with frok} would silently match no failure.
  */
 public final class BaselineCheck {
     /**
-     * Matches the signatures that have prerequisites, which are group 1. The titles are those of a wrong value or leak,
-     * a dead process, a paging rule, and an invariant in CamelCase. The title of a crash or of a user's test is free
-     * text, in which "with" means nothing.
+     * The titles that can have prerequisites. The title of a crash or of a user's test is not among them. It is free
+     * text, in which "with" is an ordinary word.
      */
-    private static final Pattern WITH_PREREQUISITES = Pattern.compile(
-            "(?:(?:lost|wrong|leaked) [^:]+?|process died|(?:\\w+ )?page not \\w+|(?:[A-Z][a-z0-9]+){2,}) with (.+)");
+    private static final String TITLE = "(?:lost|wrong|leaked) [^:]+?" // "lost data"
+            + "|process died"
+            + "|(?:\\w+ )?page not \\w+" // "mapped page not reclaimed"
+            + "|(?:[A-Z][a-z0-9]+){2,}"; // the name of an invariant, in CamelCase
+
+    /** Matches a line that has prerequisites, which are group 1. */
+    private static final Pattern WITH_PREREQUISITES = Pattern.compile("(?:" + TITLE + ") with (.+)");
 
     private BaselineCheck() {}
 
     /**
      * Checks one line of a baseline.
      *
-     * @return the signature, without the task and CPU that the title of a crash may have
+     * @return the line, without the task and CPU that the title of a crash may name, since they vary between runs
      * @throws IllegalArgumentException if the line has a prerequisite that no program can have
      */
     public static String check(String line) {
@@ -55,7 +61,10 @@ public final class BaselineCheck {
         }
     }
 
-    /** Collects the prerequisites of every call, with every named value of each argument. */
+    /**
+     * Returns all valid prerequisites. They are collected from sample calls of every type. Each argument is tried with
+     * its largest value, and with each of its named values.
+     */
     private static List<String> knownPrerequisites() {
         Set<String> prerequisites = new TreeSet<>();
         for (CallType type : CallType.values()) {

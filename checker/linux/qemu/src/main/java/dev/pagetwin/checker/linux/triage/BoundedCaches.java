@@ -11,14 +11,19 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Tells a real leak from a bounded cache, for the {@link Judge}. A bounded cache is a slab cache that grows for many
- * runs of a program, but then stops. In the few runs of an ordinary leak check, it looks like a leak.
+ * Tells a real leak from a bounded cache, so that the {@link Judge} does not blame a patch for a false leak. The leak
+ * check repeats a test program a few times, and reports a leak if a counter of the kernel keeps growing. A <i>bounded
+ * cache</i> is a slab cache that grows for many runs, but then stops. To the leak check, it looks like a leak.
+ *
+ * <p>A {@link Finding} is a failure, here a suspected leak, with the programs that cause it.
  */
 final class BoundedCaches {
     /** A slab cache that still grows after this many runs of a program has a leak. */
     private static final int CACHE_FILLING_RUNS = 300;
 
+    /** Runs programs on the patched kernel. */
     private final Runner patched;
+    /** The features of that kernel. */
     private final Capabilities kernel;
 
     /** The leaks that have turned out to be a bounded cache. */
@@ -30,19 +35,24 @@ final class BoundedCaches {
     }
 
     /**
-     * Whether the programs raise a slab counter at first, and no longer after many runs.
+     * Whether the programs make a slab cache grow at first, but no longer after many runs.
      *
-     * <p>The programs run without their races and injected failures. A real leak in a race or on an error path can also
-     * stop growing, because later runs no longer hit the race or the error path.
+     * <p>The programs run without their races and injected allocation failures. Otherwise a real leak in a race or on
+     * an error path could pass for a bounded cache: it stops growing once later runs miss the race or the error path.
      */
     boolean fillsBoundedCache(Finding finding) {
         Finding untimed = Timing.withoutTimedEvents(finding);
-        return slabCacheGrowth(untimed) == CacheGrowth.STOPS && untimed.reproduceOn(patched) != null;
+        if (slabCacheGrowth(untimed) != CacheGrowth.STOPS) {
+            return false;
+        }
+        boolean growsAtFirst = untimed.reproduceOn(patched) != null;
+        return growsAtFirst;
     }
 
     /**
-     * Whether the original programs really leak, although {@link #fillsBoundedCache} was true of their shrunk form. If
-     * that method has run the very same programs, they are not run again.
+     * Whether the original programs really leak. Call this after {@link #fillsBoundedCache} has found that the shrunk
+     * programs only fill a cache, since shrinking may have removed a real leak. If the original programs are exactly
+     * what {@code fillsBoundedCache} has just run, the answer is false without another run.
      */
     boolean leaksBeforeShrinking(Finding original, Finding shrunk) {
         boolean isAlreadyMeasured = original.equals(Timing.withoutTimedEvents(shrunk));
@@ -63,9 +73,12 @@ final class BoundedCaches {
     }
 
     /**
-     * Whether the slab cache of a leak stops growing after many runs; UNKNOWN for any other failure. The answer is also
-     * UNKNOWN for a <i>primary</i> counter, which counts mm's own objects, such as saved tags. A real leak of saved
-     * tags also stops growing once the swap slots are reused, and must not pass for a bounded cache.
+     * Measures whether the slab cache of a leak stops growing after many runs. Returns UNKNOWN if the failure is not a
+     * leak from a slab cache.
+     *
+     * <p>Also returns UNKNOWN for a <i>primary</i> counter, which counts mm's own objects, such as the tags that are
+     * saved for a swap slot. A real leak of saved tags stops growing once the slots are reused, and would pass for a
+     * bounded cache.
      */
     private CacheGrowth slabCacheGrowth(Finding finding) {
         Failure failure = finding.failure();

@@ -12,30 +12,43 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Collects the failures of a search, and groups them into {@link Bug}s. Not thread-safe.
+ * Collects the failures that a search for kernel bugs finds, and groups them into {@link Bug}s. Not thread-safe.
  *
- * <p>A full triage by the {@link Judge} is slow, and a broken kernel fails many programs in the same way. So
- * {@link #add(Finding)} takes the shortcuts first. It drops a leak that turns out to be a cache filling up, and accepts
- * a failure that is plainly known. If a failure has the title of a new bug that was already judged, it only raises that
- * bug's count.
+ * <p>The {@link Judge} triages a failure: it shrinks the test program, and decides whether the bug is <i>new</i> (the
+ * patch is to blame), <i>known</i> (the patch is excused) or unconfirmed. Failures are then grouped by
+ * {@link Signature}, such as {@code lost data with fork}. Here "lost data" is the failure's <i>title</i>, and the rest
+ * is what the shrunk program needs to cause it.
+ *
+ * <p>Triage is slow, and a broken kernel fails many programs in the same way. So {@link #add(Finding)} tries three
+ * shortcuts first:
+ *
+ * <ol>
+ *   <li>A suspected leak is dropped if it turns out to be a cache that is filling up.
+ *   <li>A failure is recorded as known if a cheap check shows that, for example because the unpatched kernel has it
+ *       too.
+ *   <li>A failure is only counted if enough failures with its title have been judged to be new.
+ * </ol>
  */
 public final class Bugs {
     /**
-     * How many failures with the same title are shrunk, if the failure is a wrong value. After that they are only
-     * counted. For any other kind of failure, only the first is shrunk.
+     * How many new failures with the same title are triaged, if a process has observed a wrong value. Later failures
+     * are only counted. For any other kind of failure, only the first is triaged.
      */
-    private static final int SHRINKS_PER_NEW_FAILURE = 2;
+    private static final int TRIAGES_PER_WRONG_VALUE = 2;
 
     private final Judge judge;
     private final Listener listener;
 
     private final List<Bug> bugs = new ArrayList<>();
-    /** The signatures that {@link #grantExtraTriage} has granted an extra triage. */
+    /** The signatures that have used up their one extra triage. See {@link #grantExtraTriage}. */
     private final Set<Signature> retriedSignatures = new HashSet<>();
 
-    /** Follows the work on failures. */
+    /** Is told before and after a failure is triaged. */
     public interface Listener {
-        /** Saves a failure before it is shrunk, and returns the action that discards it if it is nothing new. */
+        /**
+         * Saves a failure before its triage. Returns an action that discards the saved copy. That action is run if the
+         * failure turns out to be known, or to belong to an earlier bug.
+         */
         default Runnable save(Finding finding) {
             return () -> {};
         }
@@ -54,10 +67,10 @@ public final class Bugs {
     }
 
     /**
-     * Adds the failures of one run, up to the first failure that is not a known bug. One leak often raises several
-     * counters, so the later failures would add nothing.
+     * Adds the failures of one run. Stops after the first failure that is not a known bug. One leak often raises
+     * several of the kernel's counters, each of which is a failure, so the later failures would add nothing.
      *
-     * @param before the programs that ran before this one
+     * @param before the programs that ran before {@code program}, in the same boot
      * @return the bug of the last failure that was added, or null if there is none
      */
     public @Nullable Bug add(List<Program> before, Program program, List<Failure> failures) {
@@ -70,7 +83,8 @@ public final class Bugs {
                 }
             }
             if (failure.includesCrash()) {
-                // A crash that follows a wrong value was judged with it.
+                // If a wrong value is followed by a crash, the first failure includes that crash. The list also has the
+                // crash as a failure of its own, which must not be judged again.
                 break;
             }
         }
@@ -86,14 +100,15 @@ public final class Bugs {
         }
         Judgement.Known known = judge.judgeIfPlainlyKnown(unshrunk);
         if (known != null) {
-            // The finding's program is not shrunk, so its prerequisites mean nothing.
+            // The program is not shrunk, so we cannot tell what the failure needs. The signature is only the title.
             return mergeOrAdd(Signature.of(unshrunk.failure()), new TriageResult(known, List.of()));
         }
         List<Bug> sameTitle = bugs.stream()
                 .filter(bug -> bug.isNew() && bug.finding().failure().sameAs(unshrunk.failure()))
                 .toList();
-        int shrinks = unshrunk.failure().source() == Failure.Source.OBSERVATION ? SHRINKS_PER_NEW_FAILURE : 1;
-        boolean hasEnoughExamples = sameTitle.stream().mapToInt(Bug::count).sum() >= shrinks;
+        boolean isWrongValue = unshrunk.failure().source() == Failure.Source.OBSERVATION;
+        int wantedExamples = isWrongValue ? TRIAGES_PER_WRONG_VALUE : 1;
+        boolean hasEnoughExamples = sameTitle.stream().mapToInt(Bug::count).sum() >= wantedExamples;
         if (hasEnoughExamples && !grantExtraTriage(unshrunk, sameTitle)) {
             return seenAgain(sameTitle.get(0));
         }
@@ -107,25 +122,31 @@ public final class Bugs {
     }
 
     /**
-     * Grants a failure its own triage although new bugs with its title exist, if merging it with them could hide a real
-     * bug. Each signature is granted at most one extra triage.
+     * Decides whether a failure is triaged after all, although there are enough examples with its title. That is
+     * granted if only counting the failure could hide a different bug, and at most once for each signature.
+     *
+     * @param sameTitle the new bugs with the failure's title
      */
     private boolean grantExtraTriage(Finding unshrunk, List<Bug> sameTitle) {
-        // If a baseline file accepts all those bugs, or is likely to, a failure that is merged with them goes
-        // unnoticed.
-        boolean mayBeAccepted = sameTitle.stream()
-                .allMatch(
-                        bug -> unshrunk.failure().source() == Failure.Source.BASE || judge.isInBaseline(bug.finding()));
-        // A promise is a guarantee of the kernel's ABI, and each of its test cases can be a separate bug.
+        // A baseline is a file that lists accepted bugs. If it lists all bugs with this title, a failure that is merged
+        // with them goes unnoticed. A mere difference from the unpatched kernel is likely to be listed there as well.
+        boolean isDifferenceFromUnpatched = unshrunk.failure().source() == Failure.Source.BASE;
+        boolean mayBeAccepted =
+                isDifferenceFromUnpatched || sameTitle.stream().allMatch(bug -> judge.isInBaseline(bug.finding()));
+        // A promise is a guarantee of the kernel's ABI. It has several test programs, and each can show a separate bug.
         boolean mergingCouldHideBug = mayBeAccepted || Promise.isTest(unshrunk.program());
         if (!mergingCouldHideBug) {
             return false;
         }
-        boolean isCovered = sameTitle.stream().anyMatch(bug -> bug.signature().covers(unshrunk.signature()));
-        return !isCovered && retriedSignatures.add(unshrunk.signature());
+        boolean fitsExistingBug = sameTitle.stream().anyMatch(bug -> bug.signature().covers(unshrunk.signature()));
+        if (fitsExistingBug) {
+            return false;
+        }
+        boolean isFirstExtraTriage = retriedSignatures.add(unshrunk.signature());
+        return isFirstExtraTriage;
     }
 
-    /** Counts a judged failure with the first bug that covers it, or adds a bug for it. */
+    /** Counts a judged failure as a case of the first bug that it fits. If it fits no bug, adds a bug for it. */
     private Bug mergeOrAdd(Signature signature, TriageResult result) {
         Judgement judgement = result.judgement();
         for (Bug old : bugs) {

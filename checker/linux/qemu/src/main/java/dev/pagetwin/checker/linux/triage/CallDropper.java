@@ -18,11 +18,12 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The edits of the {@link Shrinker} that drop calls from the failing program. Each edit is offered to the
- * {@link ShrinkingCase}, which adopts it if the failure remains. So {@code current.program()} may change after each
- * try.
+ * Shortens a failing test program by dropping calls, for the {@link Shrinker}. A program is a list of calls, which are
+ * system calls and memory accesses. A <i>step</i> is one call, or several calls that race and can only be dropped
+ * together.
  *
- * <p>A <i>step</i> is one call, or calls that race and can only be dropped together.
+ * <p>The {@code try} methods of the {@link ShrinkingCase} run a shorter program. If it still fails, they adopt it and
+ * return true. So {@code current.program()} may change after each try.
  */
 final class CallDropper {
     /** Only a program with more steps than this is worth {@link #dropWholeCallTypes}. */
@@ -49,8 +50,8 @@ final class CallDropper {
     }
 
     /**
-     * Drops the calls that cannot have affected the failing pages. These are the page with the wrong value or, if the
-     * failure has no wrong value, all pages of the failing call.
+     * Drops the calls that cannot have affected the failing pages. If a process has read a wrong value, the failing
+     * page is the page with that value. Otherwise the failing pages are all pages of the failing call.
      */
     void dropCallsOnOtherPages() {
         if (!current.hasFailingCall()) {
@@ -58,15 +59,17 @@ final class CallDropper {
         }
         Failure failure = current.failure();
         Violation.Mismatch mismatch = failure.mismatch();
+        // A failure numbers the calls from 1.
         Range pagesOfCall = current.program().calls().get(failure.call() - 1).range();
         Range failingPages = mismatch == null ? pagesOfCall : pagesOfCall.page(mismatch.page());
-        current.tryProgram(ProgramSlice.of(current.program(), failingPages));
+        Program callsOnFailingPages = ProgramSlice.of(current.program(), failingPages);
+        current.tryProgram(callsOnFailingPages);
     }
 
     /**
-     * For a failure that names no call, such as a leak, finds the shortest failing prefix of the program by binary
-     * search. The last call of that prefix is the cause. Then drops the calls that cannot have affected the pages of
-     * the cause.
+     * Finds the call that causes a failure, if the failure itself names no call, as with a leak. A binary search finds
+     * the shortest prefix of the program that still fails. The last call of that prefix is the cause. Then the calls
+     * that cannot have affected the pages of that call are dropped.
      */
     void bisectForCausingCall() {
         // This is the lower bound of the search. The upper bound is the length of the program itself, since a failing
@@ -85,7 +88,10 @@ final class CallDropper {
         }
     }
 
-    /** In a long program, drops all calls of one type at a time. The mmaps, the races and the last step stay. */
+    /**
+     * In a long program, tries to drop all calls of one type together, for each type in turn. The mmaps, the races and
+     * the last step stay.
+     */
     void dropWholeCallTypes() {
         List<CallType> types = current.program().calls().stream()
                 .map(Call::type)
@@ -96,6 +102,7 @@ final class CallDropper {
             List<Step> steps = new ArrayList<>(current.program().steps());
             if (type != CallType.MMAP && steps.size() > MANY_STEPS) {
                 List<Step> stepsBeforeLast = steps.subList(0, steps.size() - 1);
+                // This list is a view, so the steps are also removed from "steps".
                 stepsBeforeLast.removeIf(step -> !step.isRace() && step.first().type() == type);
                 current.trySteps(steps);
             }
@@ -114,7 +121,7 @@ final class CallDropper {
      */
     static void dropChunksOfSteps(Supplier<Program> latest, Predicate<Program> tryShorter) {
         for (int chunk = Math.max(1, latest.get().steps().size() / 2); chunk > 0; chunk /= 2) {
-            // The first step maps the memory that all others use, so it is only dropped alone.
+            // Step 0 maps the memory that all other steps use, so it is never part of a larger chunk.
             int start = chunk == 1 ? 0 : 1;
             while (start < latest.get().steps().size()) {
                 List<Step> steps = new ArrayList<>(latest.get().steps());
@@ -127,7 +134,10 @@ final class CallDropper {
         }
     }
 
-    /** Drops each fork and each call that moves pages. The later calls then use the parent, or the old address. */
+    /**
+     * Tries to drop each fork, and each call that moves pages, such as mremap. The later calls then use the parent, or
+     * the old address.
+     */
     void dropMovesAndForks() {
         for (int i = 0; i < current.program().calls().size(); i++) {
             Call dropped = current.program().calls().get(i);
@@ -147,11 +157,14 @@ final class CallDropper {
      */
     private static Call adaptToRemoval(Call call, Call dropped) {
         if (dropped.type() == CallType.FORK) {
-            return call.mm() == dropped.get(Arg.CHILD) ? call.with(Arg.MM, dropped.mm()) : call;
+            // The argument MM is the process that makes a call.
+            boolean isCallOfChild = call.mm() == dropped.get(Arg.CHILD);
+            return isCallOfChild ? call.with(Arg.MM, dropped.mm()) : call;
         }
         if (!call.range().overlaps(dropped.destination())) {
             return call;
         }
+        // VA is the first page of a call, and TO is the page to which it moves.
         int distanceMoved = dropped.get(Arg.TO) - dropped.va();
         return call.with(Arg.VA, call.va() - distanceMoved);
     }

@@ -11,9 +11,13 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * The edits of the {@link Shrinker} that make calls and settings simpler, without dropping a call. For example, a
- * racing call on eight pages may become an ordinary call on one page. Each edit is offered to the
- * {@link ShrinkingCase}, which adopts it if the failure remains.
+ * Makes the calls and settings of a failing test program simpler, for the {@link Shrinker}. No call is dropped. For
+ * example, a racing call on eight pages may become an ordinary call on one page. The {@code try} methods of the
+ * {@link ShrinkingCase} run an edited program, and adopt it as the current program if it still fails.
+ *
+ * <p>A program is a list of calls, which are system calls and memory accesses. Its settings are the arguments of one
+ * more {@link Call}, the <i>setup</i>. {@code call.with(arg, value)} returns a changed copy of a call, and has no
+ * effect on a call that does not take that argument. To <i>reset</i> an argument is to give it its simplest value.
  *
  * <p>An <i>injection</i> is the argument fail-nth, which makes the n-th allocation of a call fail.
  */
@@ -106,7 +110,10 @@ final class CallSimplifier {
         }
     }
 
-    /** Lets each mmap set {@code PROT_MTE} instead of a later mprotect, which may then become needless. */
+    /**
+     * Moves {@code PROT_MTE} from the mprotects to the mmaps. An mprotect that only turned MTE on then becomes
+     * needless.
+     */
     private void enableMteAtMmap() {
         boolean usesMte = current.program().uses(Arg.MTE);
         tryOnSetupAndAllCalls(call -> switch (call.type()) {
@@ -139,8 +146,8 @@ final class CallSimplifier {
     }
 
     /**
-     * The simpler forms of a call: with one argument reset, on each half of its range, with a race of only two calls,
-     * and as a simpler type of call.
+     * Returns the simpler forms of a call. In each form, either one argument is reset, or the range of pages is halved,
+     * or the race is cut down to two calls, or the call gets a simpler type.
      */
     private static List<Call> simplerVariants(Call call) {
         List<Call> calls = new ArrayList<>();
@@ -149,6 +156,7 @@ final class CallSimplifier {
                 calls.add(reset(call, arg));
             }
         }
+        // For the 5 pages 0 to 4, the lower half is pages 0 to 2, and the upper half is pages 2 to 4.
         int half = call.len() / 2;
         Call lowerHalf = call.with(Arg.LEN, call.len() - half);
         Call upperHalf = lowerHalf.with(Arg.VA, call.va() + half);
@@ -169,8 +177,9 @@ final class CallSimplifier {
     }
 
     /**
-     * Resets the settings of all setups: together, and then one by one. These few runs are made even when the budget is
-     * spent, since one needless setting can rule out a short C reproducer.
+     * Resets the settings, first all together and then one by one. This also covers any earlier programs, which must
+     * run before the failing program. These few runs are made even when the budget for shrinking is spent. The reason
+     * is that the report should have a short reproducer in C, and one needless setting can make that impossible.
      */
     void resetSettings() {
         List<Arg> settings =
@@ -179,7 +188,7 @@ final class CallSimplifier {
         settings.forEach(setting -> tryWithDefaults(List.of(setting)));
     }
 
-    /** Tries all programs with these settings at their defaults. */
+    /** Tries the failing program and the earlier programs, all with these settings at their defaults. */
     private void tryWithDefaults(List<Arg> settings) {
         if (current.shouldGiveUp()) {
             return;
@@ -190,7 +199,10 @@ final class CallSimplifier {
         current.tryProgramsIgnoringBudget(earlier, withDefaults(settings, current.program()));
     }
 
-    /** Returns a program with these settings of its setup at their defaults. */
+    /**
+     * Returns a program with these settings at their defaults. If the specification no longer defines what a call does
+     * with the new settings, that call is dropped.
+     */
     private static Program withDefaults(List<Arg> settings, Program original) {
         Call setup = original.setup();
         for (Arg setting : settings) {
@@ -200,9 +212,9 @@ final class CallSimplifier {
     }
 
     /**
-     * Sets an argument to its simplest value. That is normally its minimum. Stored data and tags become 1 instead,
-     * since a stored 0 could not be told from a lost value. The delay only times a race or a SIGKILL, so a call that
-     * has neither also loses its delay.
+     * Sets an argument to its simplest value, which is normally its minimum. But nonzero data and tags become 1, since
+     * a stored 0 could not be told from a lost value. A call's delay says when its race starts or its SIGKILL arrives.
+     * If the call now has neither, its delay is reset too.
      */
     private static Call reset(Call call, Arg arg) {
         boolean isStoredValue = arg == Arg.DATA || arg == Arg.TAG;

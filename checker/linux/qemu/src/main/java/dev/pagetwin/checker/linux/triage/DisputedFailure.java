@@ -7,13 +7,17 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import java.util.List;
 
 /**
- * A failure that the patched kernel has shown and the base (the kernel without the patch) so far has not. The record
- * holds what the stages of a {@link BaseInquiry} share, and tells whether another run has shown the same failure.
+ * A failure that the patched kernel has shown, and the <i>base</i> (the kernel without the patch) so far has not. A
+ * {@link BaseInquiry} then looks for it on the base in <i>sweeps</i>. A sweep runs many <i>variants</i>, which are
+ * slightly changed copies of the failing test programs. This record holds what the sweeps share, and tells whether a
+ * variant has shown the same failure.
  *
  * @param kernel the features of the patched kernel
- * @param finding the failure, with its programs
- * @param trimmed the finding without the calls after its failure
- * @param leakReadings how often the leak counters are read in a run of a variant; 0 if the failure needs no leak check
+ * @param baseBugs the bugs that the base is already known to have
+ * @param finding the failure, with the programs that cause it
+ * @param trimmed the same finding, with the program cut off after the failing call
+ * @param leakReadings how many times the run of a variant reads the kernel's counters to look for a leak; 0 if the
+ *     failure shows without that
  */
 record DisputedFailure(
         Runner patched,
@@ -23,7 +27,10 @@ record DisputedFailure(
         Finding finding,
         Finding trimmed,
         int leakReadings) {
-    /** The longest program that gets exhaustive sweeps. Their cost grows with the square of the number of calls. */
+    /**
+     * The longest program that gets <i>exhaustive</i> sweeps, which are meant to run to their last variant. Their cost
+     * grows with the square of the number of calls.
+     */
     private static final int MAX_CALLS_FOR_EXHAUSTIVE_SWEEPS = 24;
 
     static DisputedFailure of(
@@ -39,30 +46,33 @@ record DisputedFailure(
 
     /**
      * Whether the failure could be a security bug, and resembles a known bug of the base. Its program might then work
-     * against released kernels. So it is kept private, unless exhaustive sweeps fail to find it on the base.
+     * against released kernels. So the program is published only if exhaustive sweeps show that the base does not fail.
      */
     boolean resemblesSecurityBugOfBase() {
         return finding.failure().mayBeSecurityBug() && baseBugs.hasBugResembling(finding);
     }
 
-    /** Whether only exhaustive sweeps can let the failure be published, and the program is short enough for them. */
+    /** Whether exhaustive sweeps are both needed to publish the program, and affordable. */
     boolean deservesExhaustiveSweeps() {
         return resemblesSecurityBugOfBase() && trimmed.program().calls().size() <= MAX_CALLS_FOR_EXHAUSTIVE_SWEEPS;
     }
 
-    /** For a leak, whether both kernels leak exactly the recorded amount in a variant. True for any other failure. */
+    /**
+     * For a leak, whether both kernels leak as much in a variant as in the original failure. True for any other
+     * failure.
+     */
     boolean patchAddsNoLeak(Finding variant) {
         return !isLeak() || (showsAgain(base, variant) && showsAgain(patched, variant));
     }
 
-    /** Whether a kernel has the failure in a variant. A leak of another size is another leak. */
+    /** Runs a variant on a kernel, and returns whether it has the failure, as {@link #containsFailure} defines that. */
     boolean showsAgain(Runner runner, Finding variant) {
         return containsFailure(variant.runOn(runner, leakReadings).allFailures(), variant.failure());
     }
 
     /**
-     * Whether the failures of a run include the expected leak with the same amount, or, for any other kind of failure,
-     * a failure that {@linkplain #accountsFor accounts for} it.
+     * Whether the failures of a run include the expected failure. A leak must be the same leak, of exactly the same
+     * amount. For any other failure, it is enough that one of the failures {@linkplain #accountsFor accounts for} it.
      */
     boolean containsFailure(List<Failure> failures, Failure expected) {
         if (isLeak()) {
@@ -72,9 +82,9 @@ record DisputedFailure(
     }
 
     /**
-     * Whether a failure of the base accounts for a failure of the patched kernel. The same check must have found
-     * both, and the base must fail at the same call or earlier. If the patched kernel has crashed, the base must
-     * crash as well.
+     * Whether a failure of the base accounts for a failure of the patched kernel, that is, may be the same bug. Both
+     * must have the same source, the check that has noticed them, such as the check of observed values. The base must
+     * fail at the same call or earlier. And if the patched kernel has crashed, the base must crash as well.
      */
     static boolean accountsFor(Failure onBase, Failure withPatch) {
         return onBase.source() == withPatch.source()

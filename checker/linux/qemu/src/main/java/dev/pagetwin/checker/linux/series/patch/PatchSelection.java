@@ -37,8 +37,8 @@ final class PatchSelection {
                     new MailThread(positions.stream().map(mails::get).toList());
             List<PatchMail> latest = thread.latestVersions(candidates);
 
-            // Reorder the chosen patches among their own positions. If the input has 2/2 at position 4 and 1/2 at
-            // position 7, then 1/2 goes to position 4 and 2/2 to position 7.
+            // The chosen patches fill the positions that they had in the input, but in the order of their numbers. If
+            // the input has 2/2 at position 4 and 1/2 at position 7, then 1/2 goes to position 4 and 2/2 to position 7.
             Iterator<PatchMail> inSeriesOrder = latest.iterator();
             for (int position : positions) {
                 PatchMail mail = mails.get(position);
@@ -57,7 +57,7 @@ final class PatchSelection {
         return List.copyOf(patchByPosition.values());
     }
 
-    /** Notes a mail that is not applied. All replies without a diff share one entry. */
+    /** Tells the user that a mail is not applied. Replies without a diff are not listed one by one, but only once. */
     private static void noteLeftOut(PatchMail mail, Notes notes) {
         boolean isDiscussion = !mail.hasDiff() && mail.subject().isReply();
         notes.add(
@@ -77,7 +77,8 @@ final class PatchSelection {
     }
 
     /**
-     * Groups the mails into threads by their message IDs. Returns the positions in the input of each thread's mails.
+     * Groups the mails into threads by their message IDs. Returns each thread as a sorted list of indexes into {@code
+     * mails}.
      */
     private static List<List<Integer>> groupIntoThreads(List<PatchMail> mails) {
         // A thread so far: all message IDs that its mails have or refer to, and the positions of those mails.

@@ -9,8 +9,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Checks the lines of a patch that {@link DiffParser} has not taken for part of a diff. Such a line is usually prose,
- * such as the commit message. But it may be what a mailer has left of a change. There are three outcomes:
+ * Checks the lines of a patch that lie outside its diffs, so that no change is lost silently. {@link DiffParser} passes
+ * each such line to this class. The line is usually prose, such as the commit message. But it may be a piece of a diff
+ * that a mail program has damaged. There are three outcomes:
  *
  * <ul>
  *   <li>A line that is evidently the remains of a diff is refused with a {@link BadInput}.
@@ -49,7 +50,9 @@ final class ProseChecker {
      */
     private static final Pattern DIFFSTAT = Pattern.compile(" (\\w[\\w./-]*) +\\| +\\d+ [-+]+\\s*$");
 
-    /** A line with a leading plus or minus, other than a {@code ---} header. */
+    /**
+     * A line with a leading plus or minus, other than a {@code ---} header. The flag (?s) lets a dot match the newline.
+     */
     private static final String ADDED_OR_DELETED_LINE = "(?s)(?!--- )[-+].*";
 
     /** An indented line that is not blank, as the context lines of a hunk are. */
@@ -117,33 +120,34 @@ final class ProseChecker {
         boolean edScript = lines.currentStartsWith(ED_COMMAND)
                 && FILE_HEADER.matcher(lines.previous()).lookingAt();
         if (edScript || text.matches(CONTEXT_HUNK)) {
-            throw lines.unexpected("a hunk in the format of diff -u");
+            throw lines.unexpected(/* expected= */ "a hunk in the format of diff -u");
         }
         if (text.matches("Binary files .* differ")) {
-            throw lines.unexpected("their contents, as git diff --binary writes them");
+            throw lines.unexpected(/* expected= */ "their contents, as git diff --binary writes them");
         }
     }
 
     /** Refuses a hunk header that is damaged or has no file, and a {@code ---} line without its {@code +++} line. */
     private void refuseDamagedHeaders() {
         if (lines.currentStartsWith(DiffParser.HUNK_HEADER)) {
-            // The parser takes every hunk that follows a file header or another hunk. So this one follows neither.
-            throw lines.unexpected("a file header or the last line of a hunk before it");
+            // DiffParser consumes every hunk that follows a file header or another hunk. This hunk was left over, so it
+            // follows neither.
+            throw lines.unexpected(/* expected= */ "a file header or the last line of a hunk before it");
         }
-        // Close to a hunk, a weaker likeness to a hunk header is enough to refuse the line.
+        // HUNK_REMAINS is refused anywhere. After a hunk damage is more likely, so "@@" is suspicious there too.
         String text = lines.current().strip();
         boolean isDamagedHunkHeader = lines.currentStartsWith(HUNK_REMAINS)
                 || (place == Place.NEXT_TO_HUNK && text.contains("@@"))
                 || (place == Place.BELOW_HUNK && text.startsWith("@@ -"));
         if (isDamagedHunkHeader) {
-            throw lines.unexpected("a hunk header such as @@ -1,3 +1,4 @@");
+            throw lines.unexpected(/* expected= */ "a hunk header such as @@ -1,3 +1,4 @@");
         }
         if (place != Place.MESSAGE
                 && lines.current().startsWith("--- a/")
                 && !lines.next().startsWith("+++ ")) {
             // Point the message at the line that should have been the +++ line.
             lines.advance();
-            throw lines.unexpected("the +++ line of a file header");
+            throw lines.unexpected(/* expected= */ "the +++ line of a file header");
         }
     }
 

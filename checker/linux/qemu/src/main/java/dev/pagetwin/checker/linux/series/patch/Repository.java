@@ -13,29 +13,36 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Reads a series from a git checkout: a range of commits, or the uncommitted changes. It passes the files of the base
- * and of each patch to {@link Versions}, and writes nothing to the checkout.
+ * Reads a patch series from a git checkout: a range of commits, or the uncommitted changes. It writes nothing to the
+ * checkout.
+ *
+ * <p>The result goes to a {@link Versions}, which first gets the <i>base</i>, the kernel before the series, and then
+ * each patch. The base is given as the files in which it differs from the disk, and a patch as the files that it
+ * changes. Both are maps from a path to an {@link Overlay.Entry}, which holds the file's type and whole text.
  */
 final class Repository {
     /**
      * The untracked files that count as part of the uncommitted changes: sources and build files, such as swap.c or
-     * Kconfig.debug.
+     * Kconfig.debug, but not Makefile.orig or Makefile.rej.
      */
     private static final Pattern SOURCE =
             Pattern.compile(".*\\.([chS]|rs)|(.*/)?(Makefile|Kbuild|Kconfig)(\\.(?!orig|rej)\\w+)?");
 
     private final Git git;
-    /** The range, or a description of the uncommitted changes. Messages start with it. */
+    /**
+     * The git range, such as {@code HEAD~3..HEAD}, or the words "uncommitted changes". Error messages start with it.
+     */
     private final String name;
 
-    /** Copies the checkout's index to the scratch directory, since even {@code git diff} may write to the index. */
+    /**
+     * Copies the checkout's index to the temporary directory of {@code git}. All commands use that copy, since even
+     * {@code git diff} may write to the index.
+     */
     Repository(Git git, String name) throws IOException {
         this.git = git;
         this.name = name;
-        Path index = Path.of(
-                Git.decodeUtf8(git.output(name, Git.NO_INPUT, "rev-parse", "--absolute-git-dir"))
-                        .strip(),
-                "index");
+        String gitDirectory = Git.decodeUtf8(git.output(name, Git.NO_INPUT, "rev-parse", "--absolute-git-dir"));
+        Path index = Path.of(gitDirectory.strip(), "index");
         if (Files.exists(index)) {
             Files.copy(index, git.scratch().resolve(Git.INDEX), StandardCopyOption.COPY_ATTRIBUTES);
         }
@@ -50,8 +57,9 @@ final class Repository {
         }
         Map<String, Overlay.Entry> base = filesThatDiffer("HEAD");
         Path tree = git.directory();
-        for (String path :
-                Git.splitAtNuls(git.output(name, Git.NO_INPUT, "ls-files", "-z", "--others", "--exclude-standard"))) {
+        List<String> untracked =
+                Git.splitAtNuls(git.output(name, Git.NO_INPUT, "ls-files", "-z", "--others", "--exclude-standard"));
+        for (String path : untracked) {
             if (isNewSourceFile(tree, path)) {
                 base.putIfAbsent(path, Versions.ABSENT);
             }
@@ -85,13 +93,15 @@ final class Repository {
         if (commits.isEmpty()) {
             throw new BadInput(name + ": has no commits; give a range such as HEAD~3..HEAD");
         }
-        // The base is the parent of the first commit.
-        String start = commits.get(0).id() + "^";
-        Map<String, Overlay.Entry> base = filesThatDiffer(start);
-        // A file that the range adds may be on disk but untracked, which the comparison with the disk does not show.
-        base.putAll(filesThatDiffer(start, commits.get(commits.size() - 1).id()));
+        String baseCommit = commits.get(0).id() + "^";
+        String lastCommit = commits.get(commits.size() - 1).id();
+        Map<String, Overlay.Entry> base = filesThatDiffer(baseCommit);
+        // That comparison with the disk ignores untracked files. A file that the range adds may be on disk but
+        // untracked, and the base must list it as absent. Comparing with the last commit finds such files.
+        base.putAll(filesThatDiffer(baseCommit, lastCommit));
         versions.setBase(base);
         for (Commit commit : commits) {
+            // The commit goes before its parent, to get the files as they are after the commit.
             versions.addPatch(commit.subject(), filesThatDiffer(commit.id(), commit.id() + "^"));
         }
     }
@@ -142,24 +152,25 @@ final class Repository {
     private record Blob(String path, Overlay.Kind kind, String id) {}
 
     /**
-     * Reads the files' contents with one {@code git cat-file}. For each it prints a line with the size, the contents
-     * and a newline; or only a line that ends in "missing".
+     * Reads the contents of all these files with a single {@code git cat-file}. For each file, git prints a line with
+     * the size, then the contents, and then a newline. For an unknown ID, it prints only a line that ends in "missing".
+     * A file of the kind DELETED does not exist in the commit, so it always gets that line.
      */
     private Map<String, Overlay.Entry> contents(List<Blob> wanted) throws IOException {
         String ids = wanted.stream().map(blob -> blob.id() + "\n").collect(Collectors.joining());
-        String blobs = git.output(name, ids, "cat-file", "--batch=%(objectsize)");
+        String output = git.output(name, ids, "cat-file", "--batch=%(objectsize)");
         Map<String, Overlay.Entry> files = new HashMap<>();
         int offset = 0;
         for (Blob blob : wanted) {
-            String size = blobs.substring(offset, blobs.indexOf('\n', offset));
-            offset += size.length() + 1;
+            String sizeLine = output.substring(offset, output.indexOf('\n', offset));
+            offset += sizeLine.length() + 1;
 
             String text = "";
             if (blob.kind() != Overlay.Kind.DELETED) {
-                if (size.endsWith("missing")) {
+                if (sizeLine.endsWith("missing")) {
                     throw new BadInput(name + ": the repository lacks the contents of " + blob.path());
                 }
-                text = blobs.substring(offset, offset + Integer.parseInt(size));
+                text = output.substring(offset, offset + Integer.parseInt(sizeLine));
                 offset += text.length() + 1;
             }
             files.put(blob.path(), new Overlay.Entry(blob.kind(), text));

@@ -28,15 +28,15 @@ final class ScratchTree {
     private static final String SYMLINK_MODE = "120000";
 
     private final Path userTree;
-    /** The temporary directory, which holds {@link #copy} and the files of the tools. */
+    /** The temporary directory. It holds {@link #copy}, and the input and output files of GNU patch and git. */
     private final Path scratch;
     /** The directory with the copied files, in which the diffs are applied. */
     private final Path copy;
     /** Collects remarks for the user, such as a hunk that needed fuzz, or a line that was ignored. */
     private final Notes notes;
     /**
-     * The paths that the diffs have named so far, and that {@link #copyFromTreeOnce} has therefore copied if they
-     * exist.
+     * The paths that the diffs have named so far. Each of these files has been copied already, unless the user's tree
+     * does not have it.
      */
     private final Set<Path> namedPaths = new HashSet<>();
 
@@ -92,9 +92,10 @@ final class ScratchTree {
         // A git diff that creates a link has a line such as "new file mode 120000".
         boolean makesLinks = diff.text().contains(" " + SYMLINK_MODE);
         for (Path path : paths) {
-            // No directory above the file may be a link. Nor may this diff itself be able to make it a link.
+            // No directory above the file may be a link. A diff could also create a link "a", and then write to "a/b".
             for (Path ancestor = path.getParent(); ancestor != null; ancestor = ancestor.getParent()) {
-                if (Files.isSymbolicLink(copy.resolve(ancestor)) || (makesLinks && paths.contains(ancestor))) {
+                boolean mayBecomeLink = makesLinks && paths.contains(ancestor);
+                if (Files.isSymbolicLink(copy.resolve(ancestor)) || mayBecomeLink) {
                     throw notInTreeError(path.toString());
                 }
             }
@@ -111,15 +112,17 @@ final class ScratchTree {
      * the patched copy.
      */
     private void copyFromTreeOnce(Path path) throws IOException {
-        if (namedPaths.add(path) && Versions.readEntry(userTree.resolve(path)).kind() != Overlay.Kind.DELETED) {
+        boolean isFirstMention = namedPaths.add(path);
+        if (isFirstMention && Versions.readEntry(userTree.resolve(path)).kind() != Overlay.Kind.DELETED) {
             Files.createDirectories(Directories.parent(copy.resolve(path)));
             Files.copy(userTree.resolve(path), copy.resolve(path), LinkOption.NOFOLLOW_LINKS);
         }
     }
 
     /**
-     * Reads the patched files, following no link. Throws if the directory has a file that no diff has named. GNU patch
-     * or git has then understood a path differently than our parser, so that path was never checked.
+     * Reads the patched files, following no link. Throws if the directory has a file that no diff has named. Such a
+     * file means that GNU patch or git has read a path differently from our parser, and has written to an unchecked
+     * path.
      */
     private Map<String, Overlay.Entry> readPatchedFiles(Set<Path> paths) throws IOException {
         Set<Path> present;

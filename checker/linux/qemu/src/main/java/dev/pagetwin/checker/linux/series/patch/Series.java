@@ -9,17 +9,17 @@ import java.util.stream.IntStream;
 
 /**
  * A patch series that has been applied, as {@link SeriesReader} returns it. Each version of the kernel is an
- * {@link Overlay}: the files in which it differs from the user's tree.
+ * {@link Overlay}: the files in which that version differs from the user's tree on disk.
  *
- * @param patches the patches in order
- * @param description where it comes from, such as {@code HEAD~3..HEAD}
+ * @param description where the series comes from, such as {@code HEAD~3..HEAD}
  * @param base the kernel before the first patch
+ * @param patches the patches in order
  * @param changes the difference between the base and the kernel after the last patch
  * @param notes what the user must be told about the input, such as fuzz and mails that were left out
  */
 public record Series(
         String description, Overlay base, List<Patch> patches, List<FileChange> changes, List<String> notes) {
-    /** How a patch changes the number of copies of a line in a file. */
+    /** What a patch does to a line of text. */
     private enum LineEdit {
         ADDED,
         DELETED
@@ -29,7 +29,7 @@ public record Series(
         this(description, base, patches, changes, List.of());
     }
 
-    /** {@code after} is the kernel with this patch and all before it. */
+    /** One patch. {@code after} is the kernel once this patch and all earlier patches are applied. */
     public record Patch(String subject, Overlay after) {}
 
     /** A changed file, with its whole text before and after; a missing file has the empty text. */
@@ -41,8 +41,9 @@ public record Series(
     }
 
     /**
-     * A changed range, as {@code diff -U0} counts: lines count from 1. If a count is 0, its start is the line before
-     * the insertion or deletion.
+     * A changed range of lines, with the numbers that {@code diff -U0} prints in a hunk header. Lines count from 1. If
+     * a count is 0, the start on that side is the line before the change. For example, {@code @@ -7,0 +8,2 @@} inserts
+     * the new lines 8 and 9 after the old line 7.
      */
     public record Hunk(int oldStart, int oldCount, int newStart, int newCount) {
         /** The first deleted line, or the line after an insertion. */
@@ -69,13 +70,14 @@ public record Series(
     }
 
     /**
-     * Traces a hunk of the whole series back to the single patches that may have made it, much like {@code git blame}.
-     * Returns their numbers, counted from 1.
+     * Finds the patches that may have made a hunk, much like {@code git blame}. Returns their numbers, counted from 1.
      *
-     * <p>Lines are compared by their text. A patch counts if it adds one of the given lines, or deletes one of the
-     * hunk's old lines. A line that was only moved may come from any patch to the file.
+     * <p>Lines are compared by their text. A patch is returned if it adds one of the lines in {@code lineNumbers}, or
+     * deletes one of the hunk's old lines. If a line was only moved, no patch seems to add or delete it. Then all
+     * patches that change the file are returned.
      *
-     * @param lineNumbers lines of the patched file, counted from 1; those outside the hunk are ignored
+     * @param hunk a hunk of {@code file}, and so part of the combined diff of all patches
+     * @param lineNumbers lines of the patched file, counted from 1; lines outside the hunk are ignored
      */
     public Set<Integer> patchesThatMade(FileChange file, Hunk hunk, List<Integer> lineNumbers) {
         // The file's lines in the base, and after each patch.
@@ -99,7 +101,8 @@ public record Series(
     }
 
     /**
-     * Returns the patches that add or delete a line, or else all patches that change the file.
+     * Returns the numbers of the patches that make this edit to a line: they raise (ADDED) or lower (DELETED) the
+     * number of lines with this text. If no patch does, returns all patches that change the file.
      *
      * @param versions the file's lines in the base, and after each patch
      */
@@ -125,8 +128,9 @@ public record Series(
     private List<String> linesAfterPatches(FileChange file, int applied) {
         Overlay version = applied == 0 ? base : patches.get(applied - 1).after();
         Overlay.Entry entry = version.files().get(file.path());
-        // An overlay has no entry for a file that is the same as on disk. If the base has no entry, the disk therefore
-        // has the old text. Otherwise the disk is assumed to have the patched text.
+        // An overlay has no entry for a file that is the same as on disk, so the text on disk is needed. If the base
+        // has an entry, the disk differs from the base, and is assumed to have the patched text. Otherwise the disk has
+        // the base's text.
         String onDisk = base.files().containsKey(file.path()) ? file.after() : file.before();
         return (entry == null ? onDisk : entry.text()).lines().toList();
     }
@@ -141,10 +145,11 @@ public record Series(
         return patches.size() == 1 ? patches.get(0).subject() : description;
     }
 
-    /** One patch that takes the whole series back. */
+    /** Returns the series that reverts this series in a single patch. Its base is the patched kernel. */
     public Series reversed() {
         List<FileChange> reversed = changes.stream().map(FileChange::reversed).toList();
-        return new Series(description, patched(), List.of(new Patch(description, base)), reversed);
+        Patch revert = new Patch(description, /* after= */ base);
+        return new Series(description, /* base= */ patched(), List.of(revert), reversed);
     }
 
     /** The kernel after the last patch. */

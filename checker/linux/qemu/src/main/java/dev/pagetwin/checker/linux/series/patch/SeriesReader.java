@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Reads the series that the user has named, and works out the files after each patch. This is the entry point of the
- * package.
+ * Reads the patch series that the user has named, and works out the kernel's files after each patch. This is the entry
+ * point of the package.
  *
  * <ul>
  *   <li>Commits and uncommitted changes come from the checkout, through {@link Repository}.
@@ -28,17 +28,21 @@ public final class SeriesReader {
     /** The number of digits of a commit ID that notes show. */
     private static final int SHORT_ID_DIGITS = 12;
 
-    /** A git range: {@code A..B} or {@code COMMIT^!}. Two dots before a slash are part of a path. */
+    /** A git range: {@code A..B} or {@code COMMIT^!}. A path such as {@code ../fix.patch} does not match. */
     private static final String GIT_RANGE = ".*(\\.\\.(?!/).*|\\^!)";
 
+    /** The user's kernel tree. */
     private final Path tree;
+    /** Runs git in the temporary directory {@code git.scratch()}, and not in the user's tree. */
     private final Git git;
+
     private final Versions versions;
+    /** Collects remarks for the user, such as a mail that was left out. */
     private final Notes notes = new Notes();
 
     private SeriesReader(Path tree, Path scratch) {
         this.tree = tree;
-        this.git = new Git(scratch, scratch);
+        this.git = new Git(/* directory= */ scratch, scratch);
         this.versions = new Versions(tree);
     }
 
@@ -46,9 +50,9 @@ public final class SeriesReader {
      * Reads a series, without writing to the tree or its repository.
      *
      * @param source a diff or an mbox (gzipped or not), a pipe, a directory of patches, {@code -} for stdin, or a git
-     *     range; null for the uncommitted changes, which gives no patches if the tree is clean or not a checkout
-     * @throws BadInput if there is no patch or a damaged one, or with every hunk that fails in the first patch that
-     *     does not apply
+     *     range. Null means the uncommitted changes. The series is then empty if the tree is clean or not a checkout.
+     * @throws BadInput if the source has no patch, or if a patch is damaged or does not apply. The error lists the
+     *     failed hunks of the first patch that does not apply.
      * @throws SetupException if the tree or a temporary file cannot be accessed
      */
     public static Series read(Path tree, @Nullable String source, InputStream stdin) {
@@ -94,7 +98,9 @@ public final class SeriesReader {
     /**
      * Chooses the patches among some mails, checks their {@code base-commit} lines, and applies them.
      *
-     * @param groups groups of mails, as {@link PatchFiles#read} returns them
+     * @param name the name of the source, for messages
+     * @param groups the mails. Patches are chosen and sorted only within a group. Usually there is one group, but each
+     *     file of a quilt series is its own group, so that the files keep their order.
      */
     private void chooseAndApply(String name, List<List<PatchMail>> groups) throws IOException {
         List<PatchMail> series = groups.stream()
@@ -137,20 +143,22 @@ public final class SeriesReader {
         }
     }
 
-    /** Adds a note unless the tree's HEAD has the same files as a mail's base-commit. */
+    /**
+     * Compares the tree's HEAD with the commit in a mail's base-commit line. Adds a note unless their files are equal.
+     */
     private void noteIfBaseDiffers(String commit) throws IOException {
-        String name = commit.substring(0, Math.min(commit.length(), SHORT_ID_DIGITS));
+        String shortId = commit.substring(0, Math.min(commit.length(), SHORT_ID_DIGITS));
         if (!isCheckout()) {
-            notes.add(Notes.Kind.BASE, name + " was not compared: the tree is not a git checkout");
+            notes.add(Notes.Kind.BASE, shortId + " was not compared: the tree is not a git checkout");
             return;
         }
         // git prints the tree IDs of both commits, which are equal if the commits have the same files.
         Subprocess.Result trees =
                 new Git(tree, git.scratch()).run(Git.NO_INPUT, "rev-parse", commit + "^{tree}", "HEAD^{tree}");
         if (!trees.succeeded()) {
-            notes.add(Notes.Kind.BASE, name + " is not in the tree's repository");
+            notes.add(Notes.Kind.BASE, shortId + " is not in the tree's repository");
         } else if (trees.out().lines().distinct().count() > 1) {
-            notes.add(Notes.Kind.BASE, name + " differs from the tree's HEAD");
+            notes.add(Notes.Kind.BASE, shortId + " differs from the tree's HEAD");
         }
     }
 

@@ -5,16 +5,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The subject of a patch, such as {@code [RFC PATCH v2 1/3] title}.
+ * The subject of a patch mail, such as {@code [RFC PATCH v2 1/3] mm: fix a leak}, split into its parts.
  *
- * @param number 0 for a cover letter
- * @param total 0 unless the subject numbers the patch
+ * @param text the whole subject
+ * @param title the subject without its leading tags, which are the parts in square brackets
+ * @param number the 1 in 1/3; 0 for a cover letter, and 1 if the subject has no number
+ * @param total the 3 in 1/3; 0 if the subject has no number
  */
 record SubjectLine(String text, String title, Revision revision, int number, int total) {
     /** All leading parts in square brackets. */
     private static final Pattern TAGS = Pattern.compile("^(\\s*\\[[^]]*])*+\\s*");
 
-    /** The 2 in {@code [PATCH v2]} or {@code [PATCHv2]}, in lower case. */
+    /** The 2 in {@code [PATCH v2]} or {@code [PATCHv2]}. The tags must have been converted to lower case. */
     private static final Pattern VERSION = Pattern.compile("(?<=\\bv|patchv)\\d{1,4}\\b");
     /** The 1/3 in {@code [PATCH 1/3]}. */
     private static final Pattern NUMBER = Pattern.compile("\\b\\d{1,4}/\\d{1,4}\\b");
@@ -27,6 +29,7 @@ record SubjectLine(String text, String title, Revision revision, int number, int
         }
     }
 
+    /** Returns a stand-in for a patch that has no subject, such as a plain diff. {@code name} serves as its title. */
     static SubjectLine untagged(String name) {
         return new SubjectLine(
                 name,
@@ -54,6 +57,7 @@ record SubjectLine(String text, String title, Revision revision, int number, int
                 Integer.parseInt(numberAndTotal[1]));
     }
 
+    /** Whether the title starts with "Re:" or the German "AW:", in any case. */
     boolean isReply() {
         return title.matches("(?is)(re|aw):.*");
     }

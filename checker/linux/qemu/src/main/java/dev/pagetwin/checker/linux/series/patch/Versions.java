@@ -17,12 +17,15 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Collects the versions of the kernel, first the base and then one for each patch, and turns them into a
- * {@link Series}. Each version is kept as an {@link Overlay}: the files in which it differs from the user's tree.
+ * Collects the versions of the kernel, and turns them into a {@link Series}. The first version is the <i>base</i>, the
+ * kernel before any patch, and each patch adds one more. A version is kept as an {@link Overlay}: the files in which it
+ * differs from the user's tree on disk.
  */
 final class Versions {
-    static final Overlay.Entry ABSENT = new Overlay.Entry(Overlay.Kind.DELETED, "");
+    /** The entry for a file that does not exist. */
+    static final Overlay.Entry ABSENT = new Overlay.Entry(Overlay.Kind.DELETED, /* text= */ "");
 
+    /** The user's kernel tree. */
     private final Path tree;
     /** The files in which the latest version differs from the user's tree. */
     private final SortedMap<String, Overlay.Entry> current = new TreeMap<>();
@@ -87,7 +90,7 @@ final class Versions {
         return new Series(description, base, List.copyOf(patches), List.copyOf(changes), notes);
     }
 
-    /** Compares two different texts with {@code git diff}, which then exits with 1. */
+    /** Returns the hunks between two texts, which must differ. For differing files, {@code git diff} exits with 1. */
     private static List<Series.Hunk> hunks(Git git, String before, String after) throws IOException {
         Files.writeString(git.directory().resolve("before"), before, ISO_8859_1);
         Files.writeString(git.directory().resolve("after"), after, ISO_8859_1);

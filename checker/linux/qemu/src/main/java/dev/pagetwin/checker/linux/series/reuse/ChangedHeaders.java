@@ -13,16 +13,20 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
 /**
- * The headers that a series changes, by their paths in the tree, with the facts about them that gcc's preprocessed
- * output does not show. It also converts gcc's file names to paths in the tree.
+ * The headers that a patch series changes. To save time, the build reuses each old object file that these headers do
+ * not affect. It decides that mainly by comparing gcc's preprocessed output before and after the series. This class
+ * supplies what that output does not show: a header's include guard, certain pragmas, and whether a header is new.
+ *
+ * <p>Headers are named by their paths in the kernel tree. {@link #treePath} converts gcc's file names to such paths.
  */
 public final class ChangedHeaders {
 
-    /** The pragmas that act on later code, and that {@code gcc -E} prints neither as code nor as a macro. */
+    /** The pragmas that affect later code, but leave no trace in the output of {@code gcc -E}. */
     private static final Pattern HIDDEN_PRAGMA = Pattern.compile("GCC\\s+(poison|system_header)|(push|pop)_macro");
 
+    /** The paths of the changed headers that have a {@link #HIDDEN_PRAGMA}, before or after the series. */
     private final Set<String> withHiddenPragma = new HashSet<>();
-    /** The result of {@link #includeGuard} for each changed header. */
+    /** The result of {@link #includeGuard}, by path. Every changed header has an entry. */
     private final Map<String, String> guards = new HashMap<>();
     /** The cached results of {@link #treePath}. */
     private final Map<String, String> treePaths = new HashMap<>();
@@ -39,17 +43,18 @@ public final class ChangedHeaders {
         this.resolver = resolver;
     }
 
-    /** Adds a header with its text before and after the series. */
+    /** Adds a header with its text before and after the series. The text of a missing file is empty. */
     public void add(String path, String before, String after) {
         String guard = findGuard(path, before);
-        guards.put(path, guard.equals(findGuard(path, after)) ? guard : "");
+        boolean keepsGuard = guard.equals(findGuard(path, after));
+        guards.put(path, keepsGuard ? guard : "");
         hasNewFile |= before.isEmpty() && !after.isEmpty();
         if (HIDDEN_PRAGMA.matcher(before + after).find()) {
             withHiddenPragma.add(path);
         }
     }
 
-    /** Whether the series adds a header. Any {@code #include} may now find that one first. */
+    /** Whether the series adds a header. A new header may hide an old header of the same name on the include path. */
     boolean hasNewFile() {
         return hasNewFile;
     }
@@ -58,7 +63,11 @@ public final class ChangedHeaders {
         return withHiddenPragma.contains(path);
     }
 
-    /** Returns the path in the tree for gcc's name of any file. The name has one character for each byte. */
+    /**
+     * Converts gcc's name of any file, changed or not, to its path in the tree.
+     *
+     * @param name the name as it was read from gcc's output or an object: UTF-8 bytes, with one character for each byte
+     */
     public String treePath(String name) {
         return treePaths.computeIfAbsent(
                 name,
@@ -70,13 +79,16 @@ public final class ChangedHeaders {
         return guards.containsKey(path);
     }
 
-    /** Returns a header's include guard, or an empty string unless both versions have the same one. */
+    /**
+     * Returns a header's include guard. Returns an empty string if it has no guard, or the series changes the guard.
+     */
     String includeGuard(String path) {
         return guards.getOrDefault(path, "");
     }
 
     /** Returns the macro of an {@code #ifndef} that encloses a whole header, or an empty string if there is none. */
     private static String findGuard(String path, String header) {
+        // Join the lines that a backslash continues.
         SourceFile file = SourceFile.of(path, header.replace("\\\n", ""));
         List<Token> tokens = file.tokens();
         // The first three tokens must be "#", "ifndef" and the macro.
@@ -85,9 +97,10 @@ public final class ChangedHeaders {
                 || !tokens.get(1).text().equals("ifndef")) {
             return "";
         }
+        // An arm is one branch of the #ifndef. A guard has no #else, and its #endif is the file's last line of code.
         List<IfSection.Arm> arms = IfSection.in(file).get(0).arms();
-        boolean coversFile = arms.size() == 1
-                && arms.get(0).last() == tokens.get(tokens.size() - 1).line();
+        int lastLine = tokens.get(tokens.size() - 1).line();
+        boolean coversFile = arms.size() == 1 && arms.get(0).last() == lastLine;
         return coversFile ? tokens.get(2).text() : "";
     }
 }

@@ -7,30 +7,39 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tells whether a file must be preprocessed again after a change to headers. Most files start with the same precompiled
- * headers, and this class compares the macros at the end of those, before and after the change. The rest of a file
- * gives the same output as before, unless it uses a changed macro or reads a changed header itself.
+ * Tells whether a C file must be preprocessed again after a patch has changed some headers.
+ *
+ * <p>Most C files start with the same precompiled headers, the <i>common headers</i>. This class compares the macros
+ * that the common headers define in the <i>base</i>, the kernel without the patch, and in the patched kernel. The rest
+ * of a C file gives the same output as before, unless it uses a changed macro or reads a changed header.
  */
 public final class ChangedMacros {
-    /** The base's macros: the parameters and body of each, by its name. */
+    /** The macros of the base's common headers: the parameters and body of each, by its name. */
     private final Map<String, String> baseMacros;
     /** The names of the macros that were changed or removed. */
     private final Set<String> changed = new HashSet<>();
 
-    /** Whether a macro is new. Any file may use it, since gcc does not report the words that were no macro before. */
+    /**
+     * Whether the patch adds a macro. We know only which macros a file has used in the base, and not its other words.
+     * So any file may contain the new macro's name.
+     */
     private final boolean hasNewMacro;
 
-    /** Compares two outputs of {@code gcc -E -dM}. */
+    /**
+     * Compares the macros of the common headers in the two kernels. Each argument is an output of {@code gcc -E -dM}.
+     */
     public ChangedMacros(String baseDefinitions, String patchedDefinitions) {
         baseMacros = parse(baseDefinitions);
         Map<String, String> patchedMacros = parse(patchedDefinitions);
         boolean added = !baseMacros.keySet().containsAll(patchedMacros.keySet());
         for (Map.Entry<String, String> macro : baseMacros.entrySet()) {
-            String definition = patchedMacros.get(macro.getKey());
-            if (!macro.getValue().equals(definition)) {
+            String before = macro.getValue();
+            String after = patchedMacros.get(macro.getKey());
+            if (!before.equals(after)) {
                 changed.add(macro.getKey());
-                // A macro that loses its parameters counts as new: it now also replaces a word with no "(" after it.
-                added |= definition != null && macro.getValue().startsWith("(") && !definition.startsWith("(");
+                // If F(x) becomes a plain F, it counts as new, since it now also replaces an F with no "(" after it.
+                boolean losesParameters = after != null && before.startsWith("(") && !after.startsWith("(");
+                added |= losesParameters;
             }
         }
         hasNewMacro = added;
@@ -41,7 +50,8 @@ public final class ChangedMacros {
         for (String line : definitions.split("\n")) {
             String name = macroName(line);
             // A line is "#define NAME" and then the definition, which starts with "(" if it has parameters.
-            int endOfName = line.indexOf(' ') + 1 + name.length();
+            int startOfName = line.indexOf(' ') + 1;
+            int endOfName = startOfName + name.length();
             macros.put(name, line.substring(endOfName));
         }
         return macros;
@@ -56,15 +66,17 @@ public final class ChangedMacros {
     /**
      * Returns whether a file must be preprocessed again.
      *
-     * @param baseOutput the file's output of {@code gcc -E -dU} in the base. It has a {@code #define} for each macro
-     *     that the file expands or tests, and an {@code #undef} for each that it tests and finds undefined.
+     * @param baseOutput the file's output of {@code gcc -E -dU} in the base. It has a {@code #define} line for each
+     *     macro that the file expands or tests. It has an {@code #undef} line for each macro that the file tests and
+     *     finds undefined. And it has a line marker, such as {@code # 1 "mm/swap.h" 1}, for each header that the file
+     *     reads.
      */
     public boolean mayAffect(String baseOutput, ChangedHeaders headers) {
         if (hasNewMacro || headers.hasNewFile()) {
             return true;
         }
         Set<String> undefined = new HashSet<>();
-        // The include guards of the changed headers that the file includes.
+        // The include guards of the changed headers that the file includes; "" for a header without a usable guard.
         Set<String> guards = new HashSet<>();
         for (String line : baseOutput.split("\n")) {
             if (line.startsWith("#define ") && changed.contains(macroName(line))) {
@@ -78,7 +90,8 @@ public final class ChangedMacros {
                 }
             }
         }
-        // A changed header is harmless only if its guard is already defined, so that its contents are skipped.
+        // A changed header is harmless only if its contents are skipped. For that, the common headers must define its
+        // guard, and the file must never find the guard undefined.
         return guards.stream().anyMatch(guard -> !baseMacros.containsKey(guard) || undefined.contains(guard));
     }
 }

@@ -7,22 +7,23 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Corrects the line numbers in an object's {@code .debug_info}, for {@link MovedLines}. If a patch only moves code to
- * other lines, the old object file can be reused once its line numbers are corrected. That section has the lines at
- * which functions are declared and at which calls were inlined. See section 7.5 of DWARF 5.
+ * Corrects the line numbers in the section {@code .debug_info} of an object file. If a patch only moves code to other
+ * lines, the old object file can be reused once its line numbers are corrected. {@link MovedLines} supplies the new
+ * numbers. The section holds the lines at which functions are declared and at which calls were inlined. See section 7.5
+ * of DWARF 5.
  *
  * <p>The section is a list of entries. Each starts with the code of an <em>abbreviation</em> in {@code .debug_abbrev},
  * which lists the entry's attributes and the <em>form</em> (encoding) of each. The values follow the code, except that
  * an <em>implicit constant</em> is stored in the abbreviation itself.
  *
- * <p>Numbers are overwritten in place. If a new number does not fit, {@link MustCompile} is thrown. The constants
- * are named as in the standard, without {@code DW_}.
+ * <p>Numbers are overwritten in place. If a new number does not fit, {@link MustCompile} is thrown, which means that
+ * the object cannot be reused. The constants are named as in the standard, without {@code DW_}.
  */
 final class DebugEntries {
     /** Stands for the file number of an entry that has named no file. */
     private static final int NO_FILE = -1;
 
-    /** The code that ends the abbreviations, and the name that ends the attributes of one abbreviation. */
+    /** A code of 0 ends the list of abbreviations. Likewise, a name of 0 ends the attributes of one abbreviation. */
     private static final int END_OF_LIST = 0;
 
     /** The largest values of the one-byte and the two-byte form. */
@@ -76,7 +77,7 @@ final class DebugEntries {
     private final MovedLines moved;
     /** The file number of each entry so far, by the entry's offset. */
     private final Map<Integer, Integer> fileByEntry = new HashMap<>();
-    /** For each implicit constant that holds a line, the new line that the first entry to use it has needed. */
+    /** The new line numbers that have been written to implicit constants. See {@link #claimConstantFor}. */
     private final Map<Attribute, Integer> claimedConstants = new HashMap<>();
 
     DebugEntries(ElfObject object, List<String> files, MovedLines moved) throws MustCompile {
@@ -92,10 +93,11 @@ final class DebugEntries {
         Map<Integer, List<Attribute>> attributesByCode = readAbbreviations();
         entries.position(HEADER_BYTES);
         while (entries.hasRemaining()) {
-            int entry = entries.position();
+            int entryOffset = entries.position();
             int code = Leb128.readUnsigned(entries);
-            // Code 0 ends a list of children. It has no abbreviation, and so no attributes.
-            renumberEntry(entry, attributesByCode.getOrDefault(code, List.of()));
+            // Entries form a tree, and code 0 ends a list of children. That code has no abbreviation, and so no
+            // attributes.
+            renumberEntry(entryOffset, attributesByCode.getOrDefault(code, List.of()));
         }
     }
 
@@ -105,7 +107,7 @@ final class DebugEntries {
         for (int code = Leb128.readUnsigned(abbreviations);
                 code != END_OF_LIST;
                 code = Leb128.readUnsigned(abbreviations)) {
-            // Skip the tag, and the byte that says whether the entry has children.
+            // Skip the kind of entry (its DW_TAG), and the byte that says whether the entry has children.
             Leb128.readUnsigned(abbreviations);
             abbreviations.get();
             List<Attribute> attributes = new ArrayList<>();
@@ -120,18 +122,19 @@ final class DebugEntries {
     private Attribute readAttribute() {
         int name = Leb128.readUnsigned(abbreviations);
         int form = Leb128.readUnsigned(abbreviations);
-        int offset = abbreviations.position();
-        return new Attribute(name, form, offset, form == FORM_IMPLICIT_CONST ? Leb128.readSigned(abbreviations) : 0);
+        int constantOffset = abbreviations.position();
+        int constant = form == FORM_IMPLICIT_CONST ? Leb128.readSigned(abbreviations) : 0;
+        return new Attribute(name, form, constantOffset, constant);
     }
 
     /**
-     * Reads the values of the entry at offset {@code entry}, and corrects its lines. In an entry the attribute for the
-     * file comes before the attribute for the line, so the file is known by the time that the line is read.
+     * Reads the values of one entry, and corrects its line numbers. The attribute for the file comes before the
+     * attribute for the line, so the file is known by the time that the line is read.
      */
-    private void renumberEntry(int entry, List<Attribute> attributes) throws MustCompile {
+    private void renumberEntry(int entryOffset, List<Attribute> attributes) throws MustCompile {
         int file = NO_FILE;
         for (Attribute attribute : attributes) {
-            int offset = entries.position();
+            int valueOffset = entries.position();
             int value = readValue(attribute);
             switch (attribute.name) {
                 // In a definition, this attribute holds the offset of the entry for the earlier declaration. The
@@ -139,11 +142,11 @@ final class DebugEntries {
                 case AT_SPECIFICATION -> file = fileByEntry.getOrDefault(value, NO_FILE);
                 case AT_DECL_FILE, AT_CALL_FILE -> file = value;
                 case AT_DECL_LINE, AT_CALL_LINE ->
-                    writeLine(attribute, offset, moved.newLineNumber(files.get(file), value));
+                    writeLine(attribute, valueOffset, moved.newLineNumber(files.get(file), value));
                 default -> {}
             }
         }
-        fileByEntry.put(entry, file);
+        fileByEntry.put(entryOffset, file);
     }
 
     /**
@@ -183,8 +186,8 @@ final class DebugEntries {
     }
 
     /**
-     * Overwrites the value of a line attribute. The value is at {@code offset} in the entry or, for an implicit
-     * constant, in the abbreviation.
+     * Overwrites the value of a line attribute. The value is at {@code offset} in {@code .debug_info}, except that an
+     * implicit constant is in the abbreviation.
      */
     private void writeLine(Attribute attribute, int offset, int line) throws MustCompile {
         if (attribute.form == FORM_DATA1 && line <= MAX_DATA1) {
@@ -199,9 +202,9 @@ final class DebugEntries {
     }
 
     /**
-     * Claims an implicit constant for a new line, and returns whether that is possible. All entries that use the
-     * abbreviation share the constant, so no earlier entry may have claimed it for another line. The line's encoding
-     * must also be as long as the old constant's.
+     * Reserves an implicit constant for a new line number, and returns whether the number can be stored there. All
+     * entries with the same abbreviation share the constant, so they must all need the same number as the first such
+     * entry. The new number must also take exactly as many bytes as the old number.
      */
     private boolean claimConstantFor(Attribute attribute, int line) {
         int lineOfFirstEntry = claimedConstants.computeIfAbsent(attribute, unused -> line);

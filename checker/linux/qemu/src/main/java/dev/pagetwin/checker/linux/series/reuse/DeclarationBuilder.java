@@ -9,24 +9,22 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Collects the tokens of one top-level {@link Declaration} of preprocessed C, as {@link Preprocessed} feeds them in,
- * and notices where the declaration ends. It is no C parser: it only counts brackets and looks for a few patterns.
- * The purpose is to reuse an object file after a header has changed, if the change is only in declarations that the
- * object does not use.
+ * Builds one top-level {@link Declaration} of preprocessed C from its tokens, and notices where the declaration ends.
+ * This is no C parser: it only counts brackets and looks for a few patterns.
  *
- * <p>While it collects the tokens, the builder watches for two things:
+ * <p>The declarations are compared before and after a change to a header. If only unused declarations have changed, the
+ * old object file is reused. Two things can make that wrong, so the builder watches for them:
  *
  * <ul>
- *   <li>Anything that affects the object even if no code names the declaration, such as {@code __attribute__((used))}.
- *       Without that, the {@link DeclarationOutline} decides whether the declaration matters only where it is named.
- *   <li>A value of {@code __COUNTER__} that reaches the object's code or data. The preprocessor has replaced that macro
- *       by the fixed word {@link Preprocessed#COUNTER}, which would hide a change of the value.
+ *   <li>Some constructs affect the object even if the declaration is unused, such as {@code __attribute__((used))}.
+ *   <li>The value of {@code __COUNTER__} may reach the object's code or data. Comparing the text would not show a
+ *       change of that value, because gcc was told to replace the macro by the fixed word {@link Preprocessed#COUNTER}.
  * </ul>
  */
 final class DeclarationBuilder {
     private static final Set<String> ASM = Set.of("asm", "__asm", "__asm__");
 
-    /** The attributes with which a declaration has an effect although nothing names it. */
+    /** The attributes with which even an unused declaration affects the object. */
     private static final Set<String> ATTRIBUTES_WITH_EFFECT = Set.of(
             "used retain alias weak weakref ifunc symver copy constructor destructor externally_visible".split(" "));
 
@@ -60,11 +58,12 @@ final class DeclarationBuilder {
     /** The names of the structs, unions and enums that the declaration defines. */
     private final List<String> definedTags = new ArrayList<>();
 
+    /** The tokens outside all brackets, such as <code>int f ( {</code>. They tell what kind of declaration this is. */
     private final DeclarationOutline outline = new DeclarationOutline();
 
     /**
-     * The words and stars with which the current statement begins, such as {@code extern int * f}. Null from the first
-     * other token until the next statement begins. See {@link #watchForExternalDeclaration}.
+     * The words and stars with which the current statement in a block begins, such as {@code extern int * f}. Any other
+     * token sets this to null, until the next statement begins. See {@link #watchForExternalDeclaration}.
      */
     private @Nullable List<String> statementStart;
 
@@ -79,7 +78,7 @@ final class DeclarationBuilder {
     /** While an {@code asm} statement is being read, the depth inside its parentheses; else {@link #OUTSIDE}. */
     private int asmDepth = OUTSIDE;
 
-    /** Whether something was seen that affects the object even if no code names this declaration. */
+    /** Whether the declaration has a construct that affects the object even if the declaration is unused. */
     private boolean affectsObjectIfUnused;
     /** Whether a value of {@code __COUNTER__} may reach the object's code or data. */
     private boolean usesCounter;
@@ -125,8 +124,8 @@ final class DeclarationBuilder {
             // gcc accepts both "used" and "__used__".
             affectsObjectIfUnused |= ATTRIBUTES_WITH_EFFECT.contains(word.replace("__", ""));
         }
-        // In a number, or at the start of a word, __COUNTER__ is a value. Later in a name, it only makes the name
-        // unique.
+        // __COUNTER__ is a value if it starts a word or is pasted into a number. If it is pasted onto a name, as in
+        // __UNIQUE_ID_x followed by the counter, it only makes that name unique.
         if (Character.isDigit(word.charAt(0))) {
             usesCounter |= word.contains(Preprocessed.COUNTER);
         } else {
@@ -143,6 +142,8 @@ final class DeclarationBuilder {
         if (depth == asmDepth) {
             // The literal is the text of an asm statement.
             usesCounter |= InlineAssembly.usesCounterAsValue(literal);
+            // BUG and WARN write their line number into this text. Make it relative to the declaration's first line, so
+            // that a function which has only moved keeps the same text.
             append(literal.contains("__bug_table") ? InlineAssembly.withRelativeBugLine(literal, firstLine) : literal);
             return;
         }
@@ -180,6 +181,7 @@ final class DeclarationBuilder {
     /** Handles a top-level opening brace. */
     private void beginBody() {
         headLength = text.length();
+        // In "struct page {", C calls the name "page" a tag.
         if (outline.endsWithTagAndBrace()) {
             definedTags.add(outline.tagBeforeBrace());
         }
@@ -196,7 +198,10 @@ final class DeclarationBuilder {
         depth--;
     }
 
-    /** Adds any token to the text and, unless it belongs to an attribute, to the outline or the current statement. */
+    /**
+     * Adds a token of any kind to the text. A token outside attributes is also checked for an external declaration and,
+     * if it is outside all brackets, added to the outline.
+     */
     private void append(String token) {
         text.append(token).append(' ');
         if (attributeDepth == OUTSIDE) {
@@ -255,12 +260,15 @@ final class DeclarationBuilder {
         // A function's name reaches the object, in kallsyms and through __func__. So does __COUNTER__ in that name.
         boolean counterInName =
                 outline.isFunctionDefinition() && outline.functionName().contains(Preprocessed.COUNTER);
+        // The head is the text before the body, or the whole text if there is no body.
+        int finalHeadLength = headLength == 0 ? text.length() : headLength;
+        // A declaration is removable if it has no effect while it is unused. An empty name means "not removable".
+        String nameIfRemovable = affectsObjectIfUnused ? "" : outline.nameIfRemovable();
         return new Declaration(
                 text.toString(),
                 layout.toString(),
-                // A declaration without a body is all head.
-                headLength == 0 ? text.length() : headLength,
-                affectsObjectIfUnused ? "" : outline.nameIfRemovable(),
+                finalHeadLength,
+                nameIfRemovable,
                 pooledMentions,
                 definedTags,
                 outline.declaredTags(),

@@ -8,11 +8,12 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * The shape of a top-level C declaration, which a {@link DeclarationBuilder} collects. The outline is the tokens
- * outside all brackets and attributes, with each opening bracket standing for all that it encloses.
+ * Tells whether a top-level C declaration is <em>removable</em>: without effect on the object file unless other code
+ * names it. If a patch changes only removable declarations that nothing names, the old object file can be reused.
  *
- * <p>The outline tells whether a declaration is <em>removable</em>: without effect on the object file unless other code
- * names it. Only three shapes are removable:
+ * <p>The answer comes from the declaration's <em>outline</em>, which a {@link DeclarationBuilder} collects. The outline
+ * is the tokens outside all brackets and attributes. Of each pair of brackets, only the opening bracket is kept. Only
+ * three shapes are removable:
  *
  * <pre>
  * source                                    outline
@@ -55,7 +56,7 @@ final class DeclarationOutline {
         return fromEnd(2);
     }
 
-    /** Whether the outline ends in a parameter list and a body, and is no initial value of a variable. */
+    /** Whether the outline ends in a parameter list and a body. With an "=", the brace would start an initial value. */
     boolean isFunctionDefinition() {
         return fromEnd(1).equals("{") && fromEnd(2).equals("(") && !tokens.contains("=");
     }
@@ -78,8 +79,8 @@ final class DeclarationOutline {
             return "";
         }
         boolean hasParentheses = tokens.contains("(");
-        // The variable "struct s (*p);" has the outline "struct s ( ;", which would pass for a prototype of s. It is
-        // recognised by the keyword in the fourth token from the end, just before the supposed name.
+        // The variable "struct s (*p);" has the outline "struct s ( ;", which looks like a prototype of a function s.
+        // But a function's name cannot directly follow "struct". The word before the name is the fourth from the end.
         String wordBeforeName = fromEnd(4);
         if (hasParentheses && TAG_KEYWORDS.contains(wordBeforeName)) {
             return "";

@@ -10,17 +10,24 @@ import java.util.Map;
 import java.util.function.IntUnaryOperator;
 
 /**
- * An editable copy of a relocatable, little-endian ELF64 file, in which {@link MovedLines} corrects line numbers.
- * Constants such as {@code SH_OFFSET} are the offsets of fields, here {@code sh_offset}, in the structs of
- * {@code elf.h}. Fields of 16 bits are read with {@code getChar}, and of wider fields only the low 32 bits are read.
+ * An editable copy of an object file, which must be relocatable, little-endian ELF64. {@link MovedLines} uses it to
+ * correct line numbers, so that the object need not be compiled again. If the file has a format that this class does
+ * not understand, {@link MustCompile} is thrown.
+ *
+ * <p>Constants such as {@code SH_OFFSET} are the offsets of fields, here {@code sh_offset}, in the structs of
+ * {@code elf.h}. Fields of 16 bits are read with {@code getChar}, which is unsigned. Of a 64-bit field, only the low 32
+ * bits are read.
  */
 final class ElfObject {
     /** The magic number, then ELFCLASS64 and ELFDATA2LSB. */
     private static final String IDENTIFICATION = "\177ELF\2\1";
 
+    // Elf64_Ehdr, the header of the file.
     private static final int E_SHOFF = 40;
     private static final int E_SHNUM = 60;
     private static final int E_SHSTRNDX = 62;
+
+    // Elf64_Shdr, the header of a section, and two bits of its sh_flags.
     private static final int SECTION_HEADER_BYTES = 64;
     private static final int SH_NAME = 0;
     private static final int SH_FLAGS = 8;
@@ -28,10 +35,14 @@ final class ElfObject {
     private static final int SH_SIZE = 32;
     private static final int SHF_EXECINSTR = 4;
     private static final int SHF_COMPRESSED = 0x800;
+
+    // Elf64_Rela, a relocation. R_SYM is the upper half of r_info, which holds the index of the symbol.
     private static final int RELOCATION_BYTES = 24;
     private static final int R_OFFSET = 0;
     private static final int R_SYM = 12;
     private static final int R_ADDEND = 16;
+
+    // Elf64_Sym, a symbol.
     private static final int SYMBOL_BYTES = 24;
     private static final int ST_SHNDX = 6;
     private static final int ST_VALUE = 8;
@@ -51,9 +62,9 @@ final class ElfObject {
             int offset = file.getInt(E_SHOFF) + i * SECTION_HEADER_BYTES;
             headers.add(file.slice(offset, SECTION_HEADER_BYTES).order(file.order()));
         }
-        int nameTable = headers.get(file.getChar(E_SHSTRNDX)).getInt(SH_OFFSET);
+        int nameTableOffset = headers.get(file.getChar(E_SHSTRNDX)).getInt(SH_OFFSET);
         for (ByteBuffer header : headers) {
-            names.add(readString(file, nameTable + header.getInt(SH_NAME)));
+            names.add(readString(file, nameTableOffset + header.getInt(SH_NAME)));
         }
     }
 
@@ -90,29 +101,33 @@ final class ElfObject {
     }
 
     /**
-     * Returns the strings that a section refers to through its relocations, by the offset of each reference in the
-     * section. References to code are skipped, and all others must be to strings.
+     * Returns the strings that a section points to, such as the file names in {@code __bug_table}. Each key is the
+     * offset of a pointer in the section. The pointers are found through the section's relocations. Pointers to code
+     * are skipped, and all other pointers are assumed to point to strings.
      */
     Map<Integer, String> stringReferences(String section) throws MustCompile {
         ByteBuffer relocations = section(".rela" + section);
         ByteBuffer symbols = section(".symtab");
         Map<Integer, String> strings = new HashMap<>();
         for (int entry = 0; entry < relocations.limit(); entry += RELOCATION_BYTES) {
-            int symbol = relocations.getInt(entry + R_SYM) * SYMBOL_BYTES;
-            ByteBuffer target = headers.get(symbols.getChar(symbol + ST_SHNDX));
-            boolean targetIsCode = hasFlag(target, SHF_EXECINSTR);
+            int symbolOffset = relocations.getInt(entry + R_SYM) * SYMBOL_BYTES;
+            // The pointer's target is in the section that holds the symbol.
+            ByteBuffer targetHeader = headers.get(symbols.getChar(symbolOffset + ST_SHNDX));
+            boolean targetIsCode = hasFlag(targetHeader, SHF_EXECINSTR);
             if (!targetIsCode) {
-                int offset = symbols.getInt(symbol + ST_VALUE) + relocations.getInt(entry + R_ADDEND);
-                strings.put(relocations.getInt(entry + R_OFFSET), readString(file, target.getInt(SH_OFFSET) + offset));
+                int offsetInTarget = symbols.getInt(symbolOffset + ST_VALUE) + relocations.getInt(entry + R_ADDEND);
+                int pointerOffset = relocations.getInt(entry + R_OFFSET);
+                strings.put(pointerOffset, readString(file, targetHeader.getInt(SH_OFFSET) + offsetInTarget));
             }
         }
         return strings;
     }
 
     /**
-     * Returns the file with new contents for a section. They are appended, with a new section table after them.
+     * Returns the bytes of the file, with new contents for a section. The result consists of the old file, then the new
+     * contents, and then a new table of section headers. The section's old contents stay in the file, unused.
      *
-     * @param newOffset maps an offset in the old contents to the new contents
+     * @param newOffset maps an offset in the old contents to the offset in the new contents, for moving the relocations
      */
     byte[] withSectionReplaced(String section, byte[] contents, IntUnaryOperator newOffset) throws MustCompile {
         ByteBuffer relocations = section(".rela" + section);
@@ -125,10 +140,9 @@ final class ElfObject {
         int sectionTableOffset = (endOfContents + Long.BYTES - 1) / Long.BYTES * Long.BYTES;
         ByteBuffer result = ByteBuffer.allocate(sectionTableOffset + headers.size() * SECTION_HEADER_BYTES)
                 .order(file.order());
-        result.put(file.array())
-                .put(contents)
-                .putLong(E_SHOFF, sectionTableOffset)
-                .position(sectionTableOffset);
+        result.put(file.array()).put(contents);
+        result.putLong(E_SHOFF, sectionTableOffset);
+        result.position(sectionTableOffset);
         headers.forEach(result::put);
         return result.array();
     }

@@ -7,16 +7,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Corrects the line numbers in an object's {@code .debug_line}, for {@link MovedLines}. See section 6.2 of DWARF 5.
- * If a patch only moves code to other lines, the old object file can be reused once its line numbers are corrected.
- * Only the format of the GNU assembler is understood. For any other format, {@link MustCompile} says that the object
- * cannot be reused.
+ * Corrects the line numbers in the section {@code .debug_line} of an object file. If a patch only moves code to other
+ * lines, the old object file can be reused once its line numbers are corrected. {@link MovedLines} supplies the new
+ * numbers. Only the format of the GNU assembler is understood. For any other format, {@link MustCompile} says that the
+ * object cannot be reused.
  *
- * <p>The section has a header with the source files, and then a program for a small state machine. The program's
- * instructions change the registers {@code file} and {@code line}, and some of them emit a row of the line table. This
- * class runs the program and copies it. Each row has a <i>shift</i>, the distance by which its source line has moved.
- * The program changes {@code line} only in relative steps, so a shift carries over to all later rows. Where the shift
- * changes, this class inserts an instruction that adds the difference to {@code line}.
+ * <p>The section has a header with the source files, and then a program for a small state machine (section 6.2 of DWARF
+ * 5). The program's instructions change the registers {@code file} and {@code line}. Some instructions also emit a row
+ * of the line table, which maps an address to the current file and line.
+ *
+ * <p>This class runs the program and copies it. Each row has a <i>shift</i>, the distance by which its source line has
+ * moved. The program changes {@code line} only in relative steps, so a shift carries over to all later rows. Where the
+ * shift changes, this class inserts an instruction that adds the difference to {@code line}. For example, if four rows
+ * have the shifts 0, 3, 3 and 0, it inserts "add 3" before the second row, and "add -3" before the fourth.
  */
 final class LineProgram {
     private static final int DWARF_VERSION = 5;
@@ -105,7 +108,10 @@ final class LineProgram {
         }
     }
 
-    /** The header's field opcode_base. Opcode 0 is EXTENDED, and the others below this one are the standard opcodes. */
+    /**
+     * Returns the header's field opcode_base, which divides the opcodes into three kinds. Opcode 0 is EXTENDED. The
+     * opcodes from 1 to opcode_base - 1 are called standard, and all higher opcodes are called special.
+     */
     private int firstSpecialOpcode() {
         return in.get(OPCODE_BASE_OFFSET);
     }
@@ -173,14 +179,16 @@ final class LineProgram {
         }
     }
 
-    /** Executes the next instruction, and returns whether it adds a row with a line. */
+    /** Executes the next instruction, and returns whether it emits a row whose line must be corrected. */
     private boolean executeInstruction() {
         int opcode = Byte.toUnsignedInt(in.get());
         if (opcode >= firstSpecialOpcode()) {
-            // A special opcode encodes an advance of the line and of the address, and emits a row.
+            // A special opcode advances both the address and the line, and emits a row. The formula for the line is
+            // from the standard.
             int adjustedOpcode = opcode - firstSpecialOpcode();
             int lineRange = Byte.toUnsignedInt(in.get(LINE_RANGE_OFFSET));
-            line += in.get(LINE_BASE_OFFSET) + adjustedOpcode % lineRange;
+            int lineBase = in.get(LINE_BASE_OFFSET);
+            line += lineBase + adjustedOpcode % lineRange;
             return true;
         }
         switch (opcode) {
@@ -199,13 +207,13 @@ final class LineProgram {
             // Skip the operand, which has 16 bits.
             case FIXED_ADVANCE_PC -> in.getChar();
             default -> {
-                // Skip the operands, whose number is in the header.
+                // Skip the operands. The header has their number for each standard opcode, right after opcode_base.
                 for (int operands = in.get(OPCODE_BASE_OFFSET + opcode); operands > 0; operands--) {
                     Leb128.readUnsigned(in);
                 }
             }
         }
-        // Among these opcodes, only COPY emits a row whose line matters.
+        // END_SEQUENCE emits a row too, but the line of that row does not matter.
         return opcode == COPY;
     }
 }

@@ -6,18 +6,22 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * How far the lines that one object uses have moved in the changed headers. An edit to a header shifts the inline
- * functions below it. An object that uses those keeps its code, but its debug information and its table of BUG and WARN
- * sites need the new numbers. {@link TranslationUnit} collects the shifts, and {@link #applyTo} corrects the object.
+ * Corrects the line numbers in an object file, so that the object can be reused after a patch to headers. An edit to a
+ * header shifts the inline functions below the edit. An object that uses such a function keeps its code, but its debug
+ * information and its table of BUG and WARN sites need the new line numbers.
+ *
+ * <p>{@link TranslationUnit} calls {@link #add} for each function and variable that can affect the object. Then
+ * {@link #applyTo} corrects the object. {@link MustCompile} is thrown whenever the object cannot be reused.
  */
 public final class MovedLines {
-    /** In {@code struct bug_entry}, a line of 16 bits follows the offset of the file's name. */
+    /** In {@code struct bug_entry}, the 16-bit line number directly follows the 4-byte pointer to the file's name. */
     private static final int BUG_LINE_OFFSET = Integer.BYTES;
 
     private record Place(String path, int line) {}
 
+    /** The headers that the patch changes. */
     private final ChangedHeaders headers;
-    /** The distance that each line of the base has moved. */
+    /** For each old line of a changed header, its new number minus its old number. */
     private final Map<Place, Integer> shifts = new HashMap<>();
 
     MovedLines(ChangedHeaders headers) {
@@ -25,9 +29,10 @@ public final class MovedLines {
     }
 
     /**
-     * Records that a declaration now starts at the line {@code newFirst}.
+     * Records that a declaration, which had the lines {@code old}, now starts at the line {@code newFirst}.
      *
-     * @throws MustCompile if it moved in a file that the series does not change, or parts of one line moved differently
+     * @throws MustCompile if the declaration has moved in a file that the patch does not change, or if it shares an old
+     *     line with another declaration that has moved by a different distance
      */
     void add(Declaration.Lines old, int newFirst) throws MustCompile {
         int shift = newFirst - old.first();
@@ -38,14 +43,19 @@ public final class MovedLines {
             return;
         }
         for (int line = old.first(); line <= old.last(); line++) {
-            Integer earlier = shifts.put(new Place(old.file(), line), shift);
-            if (earlier != null && earlier != shift) {
+            Integer previousShift = shifts.put(new Place(old.file(), line), shift);
+            if (previousShift != null && previousShift != shift) {
                 throw new MustCompile(old.file() + ":" + line + " was split");
             }
         }
     }
 
-    /** Returns the new number of a line. The file is named as in the object. */
+    /**
+     * Returns the new number of a line.
+     *
+     * @param file the name of the source file, as the object spells it
+     * @throws MustCompile if the line is in a changed header, but in no declaration that was passed to {@link #add}
+     */
     int newLineNumber(String file, int line) throws MustCompile {
         String path = headers.treePath(file);
         if (!headers.contains(path)) {
@@ -84,10 +94,12 @@ public final class MovedLines {
 
     private void renumberBugs(ElfObject object) throws MustCompile {
         ByteBuffer table = object.section("__bug_table");
-        for (Map.Entry<Integer, String> file :
-                object.stringReferences("__bug_table").entrySet()) {
-            int offset = file.getKey() + BUG_LINE_OFFSET;
-            table.putChar(offset, (char) newLineNumber(file.getValue(), table.getChar(offset)));
+        // Each entry of the table points to a file name. The map's keys are the offsets of those pointers in the table.
+        Map<Integer, String> fileNames = object.stringReferences("__bug_table");
+        for (Map.Entry<Integer, String> fileName : fileNames.entrySet()) {
+            int lineOffset = fileName.getKey() + BUG_LINE_OFFSET;
+            int oldLine = table.getChar(lineOffset);
+            table.putChar(lineOffset, (char) newLineNumber(fileName.getValue(), oldLine));
         }
     }
 }

@@ -13,8 +13,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The output of {@code gcc -E}, split into top-level {@link Declaration}s. The build compares these declarations before
- * and after a change to a header, to see whether an object file can be reused. A {@link Parser} makes the instances. An
- * instance holds either a whole output, or one piece of an output that the parser caches.
+ * and after a change to a header, to see whether an object file can be reused. {@link Parser#parse} returns an instance
+ * for a whole output. Internally, the parser also uses instances for the pieces into which it cuts an output.
  *
  * <p>The output consists of code, pragmas and <em>line markers</em> such as {@code # 12 "mm/swap.h" 2}, which give the
  * number and the file of the next line. Code is split into tokens for a {@link DeclarationBuilder}, which tells where
@@ -23,8 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class Preprocessed {
     /**
-     * The word that gcc is told to put in place of {@code __COUNTER__}. With the real counter, one more use in a header
-     * would change all the generated names after it.
+     * The word that gcc is told to put in place of {@code __COUNTER__}. Macros use the counter to make unique names.
+     * With the real counter, one more use in a header would renumber all later names, and their declarations would seem
+     * changed.
      */
     public static final String COUNTER = "PAGETWIN_COUNTER";
 
@@ -95,14 +96,15 @@ public final class Preprocessed {
          * line number ends with the file name's closing quote.
          */
         private static int endOfPiece(String output, int start) {
-            for (int newlineBeforeMarker = output.indexOf("\n# ", start);
-                    newlineBeforeMarker >= 0;
-                    newlineBeforeMarker = output.indexOf("\n# ", newlineBeforeMarker + 1)) {
-                int endOfMarker = output.indexOf('\n', newlineBeforeMarker + 1);
-                boolean endsWithFileName = output.startsWith("\"", endOfMarker - 1);
-                if (!endsWithFileName) {
-                    return newlineBeforeMarker + 1;
+            int newlineBeforeMarker = output.indexOf("\n# ", start);
+            while (newlineBeforeMarker >= 0) {
+                int markerStart = newlineBeforeMarker + 1;
+                int markerEnd = output.indexOf('\n', markerStart);
+                boolean endsWithQuote = output.startsWith("\"", markerEnd - 1);
+                if (!endsWithQuote) {
+                    return markerStart;
                 }
+                newlineBeforeMarker = output.indexOf("\n# ", markerStart);
             }
             return output.length();
         }
@@ -157,8 +159,8 @@ public final class Preprocessed {
     }
 
     /**
-     * Reads a line marker or a pragma. With {@code -dU}, gcc also lists the macros that were used, in {@code #define}
-     * and {@code #undef} lines. These lines are skipped.
+     * Reads a line marker or a pragma. Skips {@code #define} and {@code #undef} lines, in which gcc's option {@code
+     * -dU} lists the macros that were used.
      */
     private void readDirective(String text) {
         if (text.startsWith("# ")) {
@@ -221,7 +223,7 @@ public final class Preprocessed {
     }
 
     private static boolean hasDigraph(String operators) {
-        // The regex is slow, so test first for the two characters of which every digraph has one.
+        // The regex is slow. Every digraph contains '%' or ':', so look for these two first.
         boolean possible = operators.indexOf('%') >= 0 || operators.indexOf(':') >= 0;
         return possible && DIGRAPH.matcher(operators).find();
     }

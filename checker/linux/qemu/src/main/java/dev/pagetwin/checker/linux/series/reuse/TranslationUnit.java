@@ -12,18 +12,19 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The declarations that the compiler sees for one object, and which of them are <em>live</em>, that is, can affect the
- * object. An inline function, a prototype or an extern variable is live only if a live declaration names it. All other
- * declarations are always live.
+ * Tells whether an object file can be reused after a patch to headers. A unit holds the C declarations that the
+ * compiler sees for one object, and knows which of them are <em>live</em>, that is, can affect the object. An inline
+ * function, a prototype or an extern variable is called <em>removable</em>: it is live only if a live declaration
+ * mentions its name. All other declarations are always live.
  *
- * <p>Two units with the same live declarations give the same code and data. {@link #movedSince} makes that comparison,
- * and so tells whether an object can be reused after a change to headers.
+ * <p>Two units with the same live declarations give the same code and data. {@link #movedSince} makes that comparison.
  *
- * <p>A unit can continue another, its <em>prefix</em>, so that the headers which most files start with are analysed
- * only once.
+ * <p>Most C files start with the same headers. These are analysed only once, as a unit of their own. That unit is the
+ * <em>prefix</em> of each file's unit.
  */
 public final class TranslationUnit {
 
+    /** The unit of the headers that precede this code; null if there is no prefix. */
     private final @Nullable TranslationUnit prefix;
     /** All declarations in order, including those of the prefix. */
     private final List<Declaration> declarations = new ArrayList<>();
@@ -32,9 +33,11 @@ public final class TranslationUnit {
 
     /** The files that this unit reads after its prefix. */
     private final Set<String> files;
-    /** The indexes of this unit's own declarations that become live when their name is used. */
+    /**
+     * The indexes of the removable declarations after the prefix, by name. They become live if the name is mentioned.
+     */
     private final Map<String, List<Integer>> indexesByName = new HashMap<>();
-    /** The names that live declarations mention, without the names that are already live in the prefix. */
+    /** The names that live declarations mention, except for the names that the prefix has recorded already. */
     private final Set<String> liveNames = new HashSet<>();
 
     private TranslationUnit(@Nullable TranslationUnit prefix, Set<String> files) {
@@ -49,34 +52,34 @@ public final class TranslationUnit {
             unit.declarations.addAll(prefix.declarations);
             unit.live.or(prefix.live);
         }
-        Deque<Integer> roots = new ArrayDeque<>();
+        Deque<Integer> liveFromStart = new ArrayDeque<>();
         for (Declaration declaration : code.declarations()) {
             int index = unit.declarations.size();
             unit.declarations.add(declaration);
-            if (declaration.isAlwaysLive() || unit.isLive(declaration.nameIfRemovable())) {
-                roots.add(index);
+            if (declaration.isAlwaysLive() || unit.isMentionedByLiveCode(declaration.nameIfRemovable())) {
+                liveFromStart.add(index);
             } else {
                 unit.indexesByName
                         .computeIfAbsent(declaration.nameIfRemovable(), name -> new ArrayList<>())
                         .add(index);
             }
         }
-        unit.markLive(roots);
+        unit.markLive(liveFromStart);
         return unit;
     }
 
-    /** Whether a live declaration mentions a name. */
-    private boolean isLive(String name) {
-        return liveNames.contains(name) || (prefix != null && prefix.isLive(name));
+    /** Whether a live declaration of this unit or its prefix mentions a name. */
+    private boolean isMentionedByLiveCode(String name) {
+        return liveNames.contains(name) || (prefix != null && prefix.isMentionedByLiveCode(name));
     }
 
-    /** Marks the declarations at these indexes as live, and then all that they name, directly or not. */
+    /** Marks the declarations at these indexes as live, then the declarations whose names they mention, and so on. */
     private void markLive(Deque<Integer> pending) {
         while (!pending.isEmpty()) {
             int index = pending.remove();
             live.set(index);
             for (String name : declarations.get(index).mentionedNames()) {
-                if (!isLive(name)) {
+                if (!isMentionedByLiveCode(name)) {
                     liveNames.add(name);
                     for (TranslationUnit part = this; part != null; part = part.prefix) {
                         pending.addAll(part.indexesByName.getOrDefault(name, List.of()));
@@ -94,15 +97,17 @@ public final class TranslationUnit {
     }
 
     /**
-     * Checks that this unit has the same live declarations as the base's unit, and returns how their lines have moved.
+     * Checks that the patch has left the live declarations the same, and returns how their lines have moved.
      *
-     * @throws MustCompile if the live code differs by more than its position
+     * @param base the unit of the same C file without the patch
+     * @throws MustCompile if the object cannot be reused, since the live code may differ by more than its position
      */
     public MovedLines movedSince(TranslationUnit base, ChangedHeaders headers) throws MustCompile {
         // A reused object keeps kbuild's list of its dependencies, so that list must still be right.
         if (!files.equals(base.files)) {
             throw new MustCompile("includes other files");
         }
+        // A pragma such as push_macro affects later code, but is hidden: gcc -E does not print it.
         if (files.stream().anyMatch(headers::hasHiddenPragma)) {
             throw new MustCompile("a changed header has a pragma for the preprocessor");
         }
@@ -116,12 +121,14 @@ public final class TranslationUnit {
             baseIndex = base.live.nextSetBit(baseIndex + 1);
             Declaration before = base.declarations.get(baseIndex);
             Declaration after = declarations.get(index);
+            // The text has a fixed word in place of __COUNTER__, so equal texts may still differ in the counter's
+            // value.
             if (!before.isSameAs(after) || after.usesCounter()) {
                 String cause = after.usesCounter() ? "__COUNTER__" : "the change";
                 throw new MustCompile("uses " + cause + " at " + after.lines().file() + ":"
                         + after.lines().first());
             }
-            // Only the lines of functions and variables are corrected in the object.
+            // The object has no line numbers of types, so only functions and variables need correcting.
             if (!before.isType()) {
                 moved.add(before.lines(), after.lines().first());
             }
