@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** The top-level command and the global options. */
+/** The top-level picocli command. Holds the global options, and the state that all subcommands share. */
 @Command(
         name = "pagetwin",
         header = "Check that Linux keeps page data and memory tags (arm64 MTE, SPARC ADI).",
@@ -50,7 +50,9 @@ public final class Pagetwin implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
+    /** Tells whether a signal, such as Ctrl-C, has asked the command to stop. */
     private final Interrupt interrupt;
+
     private final List<String> writeErrors = new ArrayList<>();
 
     public Pagetwin(Interrupt interrupt) {
@@ -61,7 +63,7 @@ public final class Pagetwin implements Callable<Integer> {
         return interrupt;
     }
 
-    /** Runs a file write and returns whether it succeeded. An error is reported at exit. */
+    /** Runs code that writes a file, and returns whether it succeeded. An error is added to {@link #writeErrors()}. */
     public boolean tryWrite(Runnable writer) {
         try {
             writer.run();

@@ -22,10 +22,10 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         NONE
     }
 
-    /** Removes the progress from the terminal until the next update, so that a line can be printed. */
+    /** Erases the progress bar, if there is one, so that a line can be printed. The next update draws it again. */
     public void clear() {}
 
-    /** Reports the activity and {@code done} of {@code total} units; {@code total} is 0 if unknown. */
+    /** Updates the progress: the current activity has {@code done} of {@code total} units. A total of 0 is unknown. */
     @Override
     public abstract void at(String activity, long done, long total);
 
@@ -116,6 +116,7 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
 
     /** Draws a progress bar, for terminals. The bar is created at the first update, and again after each clear. */
     private static final class Bar extends ProgressReporter {
+        /** As the maximum of a bar, says that the total is unknown. */
         private static final int INDEFINITE = -1;
 
         private final String work;

@@ -26,11 +26,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * The options for reports and exit codes, which all commands with a verdict (PASS, FAIL or INCONCLUSIVE) share. Such a
- * command passes its work to {@link #run}, which:
+ * Runs the work of a command, and reports its verdict: PASS, FAIL or INCONCLUSIVE. This picocli mixin also holds the
+ * options for report files and exit codes.
+ *
+ * <p>The <em>baseline</em> is an optional file that lists known failures. A known failure does not fail the run.
+ *
+ * <p>A command passes its work to {@link #run}, which:
  * <ol>
- *   <li>checks that the outputs are writable, and reads the baseline, a file that lists known failures, which are then
- *       accepted;
+ *   <li>checks that the outputs are writable, and reads the baseline;
  *   <li>runs the work with a progress display, and marks the known failures in its result;
  *   <li>writes the report files, and records this run's failures as the baseline if that file does not exist yet;
  *   <li>prints the result, and returns the exit code.
@@ -77,9 +80,9 @@ public final class Reports {
      * @param budget how long the work may search
      * @param threads the value of {@code --threads}, or null for the default
      * @param out the directory for the work's files, or null if it writes none
-     * @throws BadInput if an output is not writable, the baseline is unusable, or, without {@code --bisect}, the work
-     *     rejects its input
-     * @throws Unsupported if the work meets a limit of pagetwin, without {@code --bisect}
+     * @throws BadInput if an output is not writable, or the baseline is unusable. Also if the work rejects its input,
+     *     unless {@code --bisect} is given
+     * @throws Unsupported if the work meets a limit of pagetwin, unless {@code --bisect} is given
      */
     public int run(
             Command command,
@@ -100,6 +103,7 @@ public final class Reports {
         RunResult result;
         boolean wasInterrupted;
         try (ProgressReporter display = command.progressReporter(name)) {
+            // The work may print its verdict early: a search prints FAIL before it shrinks the counterexample.
             EarlyVerdictPrinter progress = new EarlyVerdictPrinter(display, command.err());
             Path outputDirectory = out == null ? Path.of("") : out;
             boolean wantsHtml = html != null;
@@ -112,7 +116,7 @@ public final class Reports {
                     progress,
                     command.stop(),
                     knownFailures,
-                    command.root().writeErrors()::add);
+                    /* errors= */ command.root().writeErrors()::add);
             RunResult rawResult = runCatchingReferenceBugs(work, context);
             result = knownFailures.markKnownFailures(rawResult);
             // A Ctrl-C after an early verdict does not count as an interruption, since that verdict still stands.
@@ -141,14 +145,15 @@ public final class Reports {
         int code = report.result().verdict().exitCode();
         // git bisect treats any ordinary nonzero code as a bad commit. So if there is no verdict, or a file could not
         // be written, tell git to skip the commit.
+        // root() is the top-level command, which collects the errors of file writes.
         boolean hasWriteErrors = !command.root().writeErrors().isEmpty();
         boolean untested = code == ExitCode.INCONCLUSIVE || hasWriteErrors;
         return bisect && untested ? ExitCode.BISECT_SKIP : code;
     }
 
     /**
-     * Runs the work. The work may stop because pagetwin's own reference implementation fails, and not the user's code.
-     * That failure is then reported as the run's result, with its counterexample.
+     * Runs the work. If the work runs into a bug in pagetwin's own implementation (the reference), the result is a FAIL
+     * with a counterexample for that bug.
      */
     private static RunResult runCatchingReferenceBugs(Function<RunContext, RunResult> work, RunContext context) {
         return EarlyFailures.runAndReport(() -> work.apply(context), FailureResults.fileWriter(context), context);
@@ -222,7 +227,7 @@ public final class Reports {
         }
         Verdict verdict = report.result().verdict();
         String lastLine = Output.oneLine(report.result().lastLine());
-        // A long last line is wrapped, unless the run has a separate report of all its tests.
+        // If the work has written its own report of all tests, the last line is not wrapped.
         if (report.result().hasCompleteReport()) {
             command.out().println(command.colours().verdict(verdict, lastLine));
         } else {

@@ -18,7 +18,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The input and the output of a command that shrinks a counterexample, and how far it goes. */
+/**
+ * The options of the {@code shrink} commands, which remove the unneeded steps from a counterexample. A command gets
+ * the file from {@link #input}, and then calls {@link #run}.
+ */
 public final class ShrinkOptions {
     @Parameters(paramLabel = "FILE", description = "The counterexample.")
     private Path file = Path.of("");
@@ -44,7 +47,7 @@ public final class ShrinkOptions {
     /**
      * The file to shrink.
      *
-     * @throws BadInput if an option does not apply, or standard input has no {@code --out}
+     * @throws BadInput if an option does not apply, or if the file is {@code -} (stdin) and {@code --out} is missing
      */
     public Path input(Command command) {
         command.rejectOptions("with shrink", "--baseline", "--bisect");
@@ -58,17 +61,24 @@ public final class ShrinkOptions {
     }
 
     /**
-     * Returns the target that shrinks a counterexample on this design, or if it is null on the design that the file
-     * names.
+     * Returns the code under test for {@link #run}, when that code is a Java design.
+     *
+     * @param design the design to run, or null to run the design that the counterexample names
      */
     public Target onDesign(@Nullable Design design) {
+        // The explorer searches all shorter runs.
         Explorer explorer = exhaustive ? new Explorer(Options.defaults().withWorkers(threads)) : null;
-        // The file says how it was judged, so this comparison is not used.
+        // Compare.STATE is only a placeholder: shrinking uses the comparison mode that the counterexample records.
         return new DesignTarget(design, Compare.STATE, RandomCheck.Settings.DEFAULT, explorer);
     }
 
-    /** Shrinks the {@link #input} on a target, reports the result and returns the exit code. */
+    /**
+     * Shrinks a counterexample, reports the result and returns the exit code.
+     *
+     * @param target creates the code under test, such as a design or a Linux kernel
+     */
     public int run(Command command, Path input, Function<RunContext, Target> target) {
+        // By default, write to the directory of the input.
         Path directory = out == null ? input.resolveSibling("") : out;
         return reports.run(
                 command,

@@ -24,13 +24,15 @@ import dev.pagetwin.spec.op.compound.Raced;
 import java.util.List;
 
 /**
- * The run that the user has put together in the browser. The server keeps no state, so each request has all steps in
- * its URL, and this class replays the steps from boot. They run side by side on the specification and on the design,
- * which is the implementation under test.
+ * The run that the user has put together in the browser, with {@code pagetwin show --serve}. The server keeps no state,
+ * so the URL of each request lists all steps, and this class replays them from boot. The steps run side by side on the
+ * specification and on the design, which is the implementation under test.
  *
  * <p>A step is one operation of the specification. A move ({@link Moves.Move}) is a sequence of steps, such as a whole
- * system call. {@link #takeStepFromUrl}, {@link #takeTypedLine} and {@link #take} extend this run. The methods that
- * return a {@code ChosenRun} leave it as it is and build a copy, which lets {@link NearestFailure} branch from it.
+ * system call.
+ *
+ * <p>The methods named {@code take...} extend this run. The methods named {@code with...} return a changed copy, so
+ * that a search can try several continuations of one run.
  */
 final class ChosenRun {
     /** What the command line has opened: the design and the size of the machine. */
@@ -64,8 +66,8 @@ final class ChosenRun {
     /**
      * Takes what the user has typed or clicked: the word {@code finish}, a move, or a step.
      *
-     * <p>A move and a step may have the same name. {@code fork} then means the move, which is the whole system call.
-     * {@code 5 fork} means the single step, since a step may be written with its position in the run in front.
+     * <p>A move and a step may have the same name, such as {@code fork}. The bare name then means the move. To get the
+     * step, the user puts its number in front: {@code 5 fork} takes the single step as step 5 of the run.
      *
      * @param page the selected page of memory, such as {@code A v0}, which supplies an omitted process and address; may
      *     be empty
@@ -92,11 +94,11 @@ final class ChosenRun {
     private void takeTypedStep(String line, SelectedPage selectedPage) {
         // Drop the step number, if there is one.
         String step = line.replaceFirst("^\\d+ ", "");
-        List<String> arguments = Ops.kindOf(parseStep(step)).args().stream()
+        List<String> argumentNames = Ops.kindOf(parseStep(step)).args().stream()
                 .map(OpKind.Arg::name)
                 .toList();
         // If the user has omitted the process or the address, take it from the selected page.
-        Op op = parseStep(selectedPage.appendDefaultArguments(step, arguments, /* defaultable= */ "mm", "va"));
+        Op op = parseStep(selectedPage.appendDefaultArguments(step, argumentNames, /* defaultable= */ "mm", "va"));
         // The guard is the step's precondition. It returns null if the step is possible.
         Rejection reason = op.guard(run.machine());
         if (reason != null) {
@@ -116,7 +118,7 @@ final class ChosenRun {
         if (Finishing.unfinished(run.machine()).isEmpty()) {
             throw new BadInput(FinishKeyword.WORD + " is not possible: nothing is in progress");
         }
-        // The predicate tells which operations the modelled Linux release has. Here it has all of them.
+        // The predicate could restrict the steps to those of one Linux release. Here every step is allowed.
         FinishKeyword.finishCallsIn(run, /* release= */ op -> true);
         requireWithinLimit();
     }
@@ -137,7 +139,7 @@ final class ChosenRun {
     }
 
     /**
-     * Throws if the run is too long already. A move is checked afterwards, since its length is not known beforehand.
+     * Throws if the run has become too long. Call this after a move, whose number of steps is not known in advance.
      */
     private void requireWithinLimit() {
         requireRoomFor(0);
@@ -164,7 +166,7 @@ final class ChosenRun {
         return withFirstSteps(run.ops().size());
     }
 
-    /** A copy with the first steps of this run. */
+    /** Returns a copy that has only the first {@code steps} steps of this run. */
     ChosenRun withFirstSteps(int steps) {
         ChosenRun copy = new ChosenRun(servedModel, compare());
         run.ops().subList(0, steps).forEach(copy.run::take);
@@ -193,8 +195,8 @@ final class ChosenRun {
         try {
             move.runOn(copy.run);
         } catch (BadInput stuck) {
-            // The move cannot be completed. The design may have made a legal choice that the move did not expect. Keep
-            // the steps taken so far, since they may still show a failure.
+            // The move got stuck, perhaps because the design made a legal choice that the move did not expect. Keep the
+            // steps taken so far, since they may still show a failure.
         }
         return copy;
     }

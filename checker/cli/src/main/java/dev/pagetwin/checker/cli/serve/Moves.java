@@ -9,13 +9,17 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The moves of the interactive page ({@code show --serve}). A move is a sequence of specification steps that counts as
- * one action. The user can type or click one, and {@link NearestFailure} searches over them.
+ * Supplies the moves for {@code pagetwin show --serve}, which lets the user run the model in a browser. A <em>move</em>
+ * is a sequence of steps that belong together, such as all steps of one system call.
  *
- * <p>The default is {@link #STEPS}. {@code pagetwin linux show} supplies whole system calls instead.
+ * <p>Moves have two uses. The user can type or click a move to take all its steps at once. And the search for a
+ * failure ({@link NearestFailure}) extends the user's run one move at a time. Both work near a {@link SelectedPage}:
+ * the page of memory that the user has selected.
+ *
+ * <p>The default implementation is {@link #STEPS}. The moves of {@code pagetwin linux show} are whole system calls.
  */
 public interface Moves {
-    /** Offers the user no moves, only single steps, and lets the search try each possible step. */
+    /** Offers the user no moves, so the user takes single steps. For the search, each possible step begins a move. */
     Moves STEPS = new StepMoves();
 
     /** One or more steps that are taken with nothing in between. */
@@ -27,8 +31,8 @@ public interface Moves {
         String line();
 
         /**
-         * Computes the move's steps on the specification alone. The search takes two moves with equal steps as the
-         * same.
+         * Computes the move's steps on the specification alone, from the state {@code start}. If two moves return equal
+         * steps, the search tries only the first.
          *
          * @throws BadInput if the move is not possible
          */
@@ -42,20 +46,24 @@ public interface Moves {
         void runOn(LiveRun run);
     }
 
-    /** The noun for one move, such as "call". */
+    /** What messages to the user call a move, such as "call". */
     String noun();
 
     /**
-     * The move of a typed line, or null if the line is to be read as a step.
+     * Parses a line that the user has typed. Returns null if the line names no move; the caller then reads it as a
+     * step.
      *
      * @throws BadInput if the line names a move, but is malformed
      */
     @Nullable
     Move parse(String line, SelectedPage selectedPage);
 
-    /** The moves that the page offers for a process, possible or not. The most usual of each name comes first. */
+    /**
+     * The moves that the browser's menu lists for the process {@code mm}. Some may be impossible in the current state.
+     * Among moves with the same name, the one with the most usual arguments comes first.
+     */
     List<Move> movesToOffer(MmId mm, SelectedPage selectedPage);
 
-    /** The moves that the search tries in the state of {@code selectedPage}, possible or not. */
+    /** The moves that the search tries from the state {@code selectedPage.machine()}. Some may be impossible there. */
     List<Move> movesToSearch(SelectedPage selectedPage);
 }

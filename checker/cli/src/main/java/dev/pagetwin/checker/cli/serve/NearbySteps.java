@@ -24,8 +24,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Lists the steps that act on the selected page of memory or near it, for the browser's menu ({@link NextSteps}) and
- * for its search ({@link StepMoves}). A step is one atomic kernel operation with its arguments.
+ * Lists the steps that act on or near the page of memory that the user has selected in the browser. The list fills the
+ * menu of next steps ({@link NextSteps}), and the search for a failure tries it ({@link StepMoves}). A step is one
+ * atomic kernel operation with its arguments.
  *
  * <p>The modelled machine has far too many possible steps to offer or to search them all, and most are alike: one free
  * page frame is as good as the next. So this class picks a few values for each kind of argument: the selected address
@@ -36,7 +37,7 @@ final class NearbySteps {
     /** If the machine has at most this many folios, all of them count as near. */
     private static final int FEW_FOLIOS = 4;
 
-    /** The most folios, and the most slots, that count as near although no near address leads to them. */
+    /** Limits how many folios, and how many swap slots, are picked besides those behind the near addresses. */
     private static final int MAX_EXTRA_VALUES = 4;
 
     private final SelectedPage page;
@@ -48,18 +49,17 @@ final class NearbySteps {
     }
 
     /**
-     * The possible steps near the page. A kind of operation, such as mremap, may have no possible step. The list then
-     * holds one impossible step of that kind, which comes closest to being possible. The browser shows why that step is
-     * refused.
+     * The possible steps near the page. If an operation, such as mremap, has no possible step, the list holds its step
+     * that comes closest to being possible. The browser then shows why that step is refused.
      */
     List<Op> list() {
         List<Op> steps = new ArrayList<>();
-        // Many operations have the same arguments, so the values of each are computed only once.
-        Map<String, List<@Nullable Object>> values = new HashMap<>();
+        // Many operations have an argument in common, such as va. Its values are computed only once.
+        Map<String, List<@Nullable Object>> valuesBySignature = new HashMap<>();
         for (OpKind kind : Ops.KINDS) {
             StepCandidates candidates = StepCandidates.forKind(kind, arg -> {
                 String signature = arg.name() + arg.type() + arg.nullable();
-                return values.computeIfAbsent(signature, key -> valuesOf(arg));
+                return valuesBySignature.computeIfAbsent(signature, key -> valuesOf(arg));
             });
             steps.addAll(candidates.possibleOrNearest(machine));
         }
@@ -67,8 +67,8 @@ final class NearbySteps {
     }
 
     /**
-     * The values to try for an argument, the most usual first. These are the {@link #preferredValues} values that are
-     * legal on this machine, and null if the argument is optional.
+     * The values to try for an argument, the most usual first. These are the {@link #preferredValues} that are legal on
+     * this machine, and null if the argument is optional.
      */
     private List<@Nullable Object> valuesOf(OpKind.Arg arg) {
         List<@Nullable Object> legalValues = arg.domain(machine.bounds());
@@ -106,6 +106,7 @@ final class NearbySteps {
             case "tag", "data" -> List.of(1, 0);
             // A granule is the part of a page that one memory tag covers.
             case "granule" -> List.of(0);
+            // "objects" is the number of heap objects in a page, when a step tags the page as a heap.
             case "objects", "at" -> List.of(1);
             case "write", "mte" -> List.of(true, false);
             case "prot" -> List.of(Prot.RW, Prot.RO, Prot.NONE);
@@ -141,7 +142,7 @@ final class NearbySteps {
                 frames.add(machine.head(frame));
             }
         }
-        // Add folios that no address leads to, or all folios of a small machine.
+        // Add folios that are not mapped anywhere. If the machine has only a few folios, add them all.
         machine.folios().keys().stream()
                 .filter(head -> machine.folios().size() <= FEW_FOLIOS || machine.mappingsOfFolio(head) == 0)
                 .limit(MAX_EXTRA_VALUES)
@@ -152,7 +153,7 @@ final class NearbySteps {
         // Add free frames that can have memory tags.
         frames.addAll(
                 pickForPageAndFolio(free.stream().filter(machine::taggable).toList()));
-        // Add one free frame inside a block of tag storage. Such a block holds either data or other frames' tags.
+        // Add one free frame of tag storage: the RAM that holds other frames' tags, and can be lent out for data.
         free.stream()
                 .filter(frame -> machine.blockAround(frame) != null)
                 .limit(1)
@@ -190,9 +191,11 @@ final class NearbySteps {
     }
 
     /**
-     * Picks up to two frames or slots from a list of free ones in rising order. The first element of the list is picked
-     * for a single page. For a large folio, the start of the first aligned range of enough free elements is picked too,
-     * if there is such a range.
+     * Picks a free frame or slot for a single page, and another for a large folio. The page gets the first element. The
+     * folio gets the start of the first aligned range that is long enough, if there is such a range. For example, if
+     * 1, 2, 4, 5, 6 and 7 are free and a folio has four pages, the result is 1 and 4.
+     *
+     * @param free the free frames or slots, in rising order
      */
     private <T extends Id> List<T> pickForPageAndFolio(List<T> free) {
         int lastOffset = page.folioPages() - 1;

@@ -16,31 +16,33 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The search behind the button "Search from here", and its result. It looks for the shortest failing continuation of
- * the user's run, by breadth-first search over the {@link Moves} near the selected page of memory. A move is a sequence
- * of steps of the specification, such as a whole system call. The stages are:
+ * Searches for the shortest way to make the user's run fail, for the browser's button "Search from here". The record
+ * holds the result.
+ *
+ * <p>The search is breadth-first, and extends the run one move at a time. A move ({@link Moves}) is a sequence of
+ * steps, such as a whole system call. Only moves near the page of memory that the user has selected are tried. The
+ * stages are:
  * <ol>
- *   <li>Try every single move, and then every sequence of two.
- *   <li>Try races: suspend a move between two of its steps, and make another move there. This stage costs about as much
- *       as the sequences of two.
- *   <li>Go on with sequences of three and more, until the budget is spent.
+ *   <li>Try every single move, and then every sequence of two moves.
+ *   <li>Try races: suspend a move between two of its steps, and make another move there.
+ *   <li>Try sequences of three and more moves, until the budget is spent.
  * </ol>
  *
- * <p>Each run is also tried with the cleanup appended ({@link ChosenRun#withCleanup}), which reads every page back and
- * so exposes hidden damage. A run is extended only if it reaches a new state of the specification.
+ * <p>Each run is also tried with a cleanup appended ({@link ChosenRun#withCleanup}). The cleanup reads every page back,
+ * which reveals lost tags. A run is extended only if no earlier run has reached the same state of the specification.
  *
  * @param failingRun the run up to the failure, or null if there was none
  * @param message what was found, or how far the search has looked
  */
 record NearestFailure(@Nullable ChosenRun failingRun, String message) {
     /**
-     * The budget of a search. Each run that is tried costs the size of the machine: its number of PTEs, page frames and
-     * swap slots (its entries).
+     * Limits the work of a search. A run costs more on a larger machine, so the number of runs to try is this budget
+     * divided by the machine's size. The size is the total number of PTEs, page frames, swap slots and shmem pages.
      */
     static final long DEFAULT_BUDGET = 100_000;
 
     /**
-     * Searches until a failure, a limit or the stop.
+     * Searches until a failure is found, the budget is spent, or {@code stop} cancels the search.
      *
      * @throws BadInput if the run has failed already
      */
@@ -80,7 +82,7 @@ record NearestFailure(@Nullable ChosenRun failingRun, String message) {
 
         private long runsTried;
 
-        /** Describes the stages that are complete, as the end of the sentence "No failure ...". */
+        /** Says how far the search has got. The user sees it after "No failure", as in "No failure within 2 calls". */
         private String searchedSoFar = "in the first runs";
 
         Search(Moves moves, SelectedPage selectedPage, long maxRuns, Consumer<String> progress, Stop stop) {
@@ -92,8 +94,8 @@ record NearestFailure(@Nullable ChosenRun failingRun, String message) {
         }
 
         /**
-         * Searches stage by stage until a stage finds failures, and returns the shortest. Returns null without a
-         * failure.
+         * Searches stage by stage. Returns the shortest failing run of the first stage that has one, or null if no run
+         * fails.
          */
         @Nullable
         ChosenRun findShortestFailure(ChosenRun start) {
@@ -101,15 +103,17 @@ record NearestFailure(@Nullable ChosenRun failingRun, String message) {
             // Start both from the user's run, and from that run with its unfinished calls completed.
             List<ChosenRun> frontier = new ArrayList<>();
             visit(start, frontier);
-            ChosenRun settled = start.withCallsFinished();
-            visit(settled, frontier);
-            // Runs that stop in the middle of a move. One more move from there makes a race.
-            List<ChosenRun> suspendedRuns = new ArrayList<>(prefixesBetween(start, settled));
+            ChosenRun callsFinished = start.withCallsFinished();
+            visit(callsFinished, frontier);
+            // Collects runs that stop in the middle of a move. Another move from such a run makes a race.
+            List<ChosenRun> suspendedRuns = new ArrayList<>(prefixesBetween(start, callsFinished));
             for (int depth = 1; !frontier.isEmpty() && !isOver(); depth++) {
                 List<ChosenRun> nextFrontier = new ArrayList<>();
                 for (ChosenRun before : frontier) {
-                    for (ChosenRun after : expand(before, nextFrontier)) {
-                        if (depth == 1) {
+                    List<ChosenRun> extendedRuns = expand(before, nextFrontier);
+                    // Only the first move of a sequence is suspended for a race.
+                    if (depth == 1) {
+                        for (ChosenRun after : extendedRuns) {
                             suspendedRuns.addAll(prefixesBetween(before, after));
                         }
                     }
@@ -118,7 +122,7 @@ record NearestFailure(@Nullable ChosenRun failingRun, String message) {
                 String withRaces = withoutRaces + ", nor in a race of two";
                 reportSearched(depth > RACE_DEPTH ? withRaces : withoutRaces);
                 if (depth == RACE_DEPTH) {
-                    // A race is not extended further, so the runs that it reaches go into a list that is dropped.
+                    // Try the races. They are not extended further, so their frontier is a throwaway list.
                     suspendedRuns.forEach(suspended -> expand(suspended, new ArrayList<>()));
                     reportSearched(withRaces);
                 }
@@ -171,7 +175,10 @@ record NearestFailure(@Nullable ChosenRun failingRun, String message) {
             }
         }
 
-        /** The prefixes of {@code after} that are longer than {@code before}: the points at which a race can begin. */
+        /**
+         * The runs that stop part of the way from {@code before} to its extension {@code after}. If the two have 3 and
+         * 6 steps, the result is the first 4 steps and the first 5 steps of {@code after}.
+         */
         private static List<ChosenRun> prefixesBetween(ChosenRun before, ChosenRun after) {
             List<Op> ops = after.ops();
             List<ChosenRun> prefixes = new ArrayList<>();
@@ -190,9 +197,9 @@ record NearestFailure(@Nullable ChosenRun failingRun, String message) {
         }
 
         /** Records and reports that a stage has been searched in full, unless the search ended during it. */
-        private void reportSearched(String tried) {
+        private void reportSearched(String extent) {
             if (!isOver()) {
-                searchedSoFar = tried;
+                searchedSoFar = extent;
                 progress.accept("Searching. " + describeProgress() + ".");
             }
         }

@@ -19,10 +19,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The menu of what the user can do next in the browser. It offers steps (single operations of the specification) and
- * {@link Moves} (sequences of steps, such as whole system calls). The offers are grouped by their actor, such as a
- * process or reclaim. For each step or move that is not possible now, this class keeps a refusal: a sentence with the
- * reason.
+ * The menu of what the user can do next in the browser. It offers steps, which are single operations of the
+ * specification. It may also offer {@link Moves}, which are whole system calls; the menu names them "calls".
+ *
+ * <p>The offers are grouped by their <em>actor</em>: whoever takes the step, such as a process or reclaim. A step or
+ * move that is not possible now gets a <em>refusal</em> instead of an offer: a sentence with the reason.
  */
 final class NextSteps {
     /** The most offers with the same name in one group. The user can still type the others. */
@@ -33,8 +34,8 @@ final class NextSteps {
     private static final String MIGRATION = "Migration and split";
 
     /**
-     * For each actor that is not a process, the names of its steps, or of whole kernel paths such as "reclaim". Any
-     * other step is taken by the process in its first argument.
+     * The steps of each actor that is not a process. A name such as "reclaim" also covers all steps "reclaim.*". A step
+     * that is not listed belongs to the process that is its first argument.
      */
     private static final Map<String, Set<String>> ACTORS = Map.of(
             RECLAIM,
@@ -59,16 +60,17 @@ final class NextSteps {
             Set.of("punch", "shmem.add"));
 
     /**
-     * A call or a step that can be taken.
+     * A move or a step that can be taken.
      *
      * @param line what the user would type
-     * @param function the kernel function of a step; empty for a call, and for an access by hardware
-     * @param usual whether this is the first offer with its name. The web page hides the other offers until the user
-     *     types
+     * @param function the kernel function that a step models; empty for a move, and for an access by hardware
+     * @param effect a few words on what it does
+     * @param usual whether this is the first offer with its name, and so has the most usual arguments. The web page
+     *     hides the other offers until the user types
      */
     record Offer(String name, String line, String function, String effect, boolean usual) {}
 
-    /** What one actor can do. */
+    /** What one actor can do. {@code calls} holds its moves. */
     record Group(String actor, List<Offer> calls, List<Offer> steps) {}
 
     private final Map<String, Group> groups = new LinkedHashMap<>();
@@ -91,9 +93,11 @@ final class NextSteps {
             next.addMoves(moves.movesToOffer(mm, selectedPage), mm, machine);
         }
         for (Op op : new NearbySteps(selectedPage).list()) {
-            // A move and a step may have the same name. The line for the step then starts with the step number.
+            // A move and a step may have the same name, such as "fork". The bare name then means the move, and the step
+            // is written with its number in the run, as in "5 fork".
             boolean isAmbiguous = next.moveNames.contains(Ops.kindOf(op).name());
-            String numberPrefix = isAmbiguous ? run.ops().size() + 1 + " " : "";
+            int stepNumber = run.ops().size() + 1;
+            String numberPrefix = isAmbiguous ? stepNumber + " " : "";
             next.addStep(op, numberPrefix + OpText.of(op), machine);
         }
         return next;
@@ -143,10 +147,15 @@ final class NextSteps {
         }
     }
 
-    /** @throws IllegalStateException if the step names no process, and {@link #ACTORS} lacks it */
+    /**
+     * The actor of a step, which is the heading of its group in the menu.
+     *
+     * @throws IllegalStateException if {@link #ACTORS} does not list the step, and its first argument is not a process
+     */
     static String actorOf(Op op) {
         OpKind kind = Ops.kindOf(op);
         for (Map.Entry<String, Set<String>> actor : ACTORS.entrySet()) {
+            // kind.path() is the step's name up to the dot, such as "reclaim" for "reclaim.unmap".
             if (actor.getValue().contains(kind.name()) || actor.getValue().contains(kind.path())) {
                 return actor.getKey();
             }

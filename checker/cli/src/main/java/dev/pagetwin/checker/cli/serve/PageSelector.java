@@ -16,15 +16,17 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Decides which page of memory is selected in the browser's view of a run, for each request to {@link StepServer}. The
- * user's own choice wins. Without one, this class picks the page that the user most likely wants to see.
+ * Decides which page of memory is selected in the browser's view of a run. The browser offers next steps near that
+ * page. The user's own choice wins. If the user has not chosen, this class picks the page that is most likely of
+ * interest.
  */
 final class PageSelector {
     private PageSelector() {}
 
     /**
-     * Selects the page with this name, such as {@code A v0} for address v0 of process A. For an empty name, selects the
-     * page at which the run has failed, or, if the run has not failed, the last page that was an argument of a step.
+     * Selects the page with this name, such as {@code A v0} for address v0 of process A. If the name is empty and the
+     * run has failed, selects the page that the failure concerns. If the name is empty and the run has not failed,
+     * selects the page that a step has used last.
      *
      * @throws BadInput if the machine has no such page
      */
@@ -39,7 +41,8 @@ final class PageSelector {
     }
 
     /**
-     * The page of the last step whose first arguments are a process and an address, or else the machine's first page.
+     * The page that a step has used last, or the machine's first page if no step has used any. A step uses a page if
+     * its first two arguments are a process and an address.
      */
     private static SelectedPage lastUsed(ChosenRun run) {
         SelectedPage last = new SelectedPage(run.machine(), MmId.of(0), Va.of(0));
@@ -60,12 +63,14 @@ final class PageSelector {
         RecordedRun recording = run.recording();
         RecordedRun.StepSnapshot end = recording.snapshotAfter(recording.lastStep());
         int previousStep = Math.max(recording.firstStep(), end.step() - 1);
-        Machine before = recording.snapshotAfter(previousStep).spec().machine();
+        Machine beforeLastStep = recording.snapshotAfter(previousStep).spec().machine();
         Divergence failure = run.divergence();
         // A failure lists the differences between the specification and the implementation. This predicate tests
         // whether the first difference concerns the object with a given name, such as the process A or the address v0.
         Predicate<String> isInFirstDifference = symbol -> !failure.differences().isEmpty()
                 && failure.differences().get(0).place().mentions(symbol);
+
+        // The clues. Each tests whether a page is involved in the failure.
         // A contpte block is a group of adjacent PTEs that share a TLB entry. The block is torn if only some of its
         // PTEs have the bit PTE_CONT.
         Predicate<SelectedPage> hasTornContpteBlock = page -> Projection.hasMixedContBits(end, page.mm(), page.va());
@@ -75,13 +80,13 @@ final class PageSelector {
         Predicate<SelectedPage> frameOrSlotDiffers =
                 page -> frameAndSlot(page, page.machine()).stream().anyMatch(isInFirstDifference);
         Predicate<SelectedPage> formerFrameOrSlotDiffers =
-                page -> frameAndSlot(page, before).stream().anyMatch(isInFirstDifference);
+                page -> frameAndSlot(page, beforeLastStep).stream().anyMatch(isInFirstDifference);
         Predicate<SelectedPage> movedInLastStep =
-                page -> !frameAndSlot(page, page.machine()).equals(frameAndSlot(page, before));
+                page -> !frameAndSlot(page, page.machine()).equals(frameAndSlot(page, beforeLastStep));
         List<Predicate<SelectedPage>> clues = List.of(
                 hasTornContpteBlock, addressDiffers, frameOrSlotDiffers, formerFrameOrSlotDiffers, movedInLastStep);
 
-        // If several pages fit a clue, prefer the page that was last an argument of a step, so put that page first.
+        // Try the page that was used last first, so that it wins if several pages fit a clue.
         SelectedPage last = lastUsed(run);
         List<SelectedPage> pages = new ArrayList<>(List.of(last));
         pages.addAll(SelectedPage.allPages(run.machine()));

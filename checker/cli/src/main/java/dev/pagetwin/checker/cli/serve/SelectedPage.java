@@ -13,8 +13,10 @@ import java.util.Set;
 
 /**
  * The page of memory that the user has selected in the browser's step-by-step view of a run, such as address v0 of
- * process A. The page supplies the arguments that the user omits from a typed command, and the few addresses near it at
- * which steps are offered and searched. {@link PageSelector} selects the page, and {@link NearbySteps} lists its steps.
+ * process A. If the user types a command and omits the process or the address, this page supplies them.
+ *
+ * <p>The browser offers next steps, and searches for failures, only at a few addresses near this page: the
+ * {@link #nearbyAddresses}.
  *
  * @param machine the current state of the specification
  * @param mm the process of the selected page
@@ -37,7 +39,7 @@ public record SelectedPage(Machine machine, MmId mm, Va va) {
         return mm + " " + va;
     }
 
-    /** The process that a fork would create, or the selected process if all processes exist. */
+    /** The process that a fork would create. If the machine has no room for another, returns the selected process. */
     public MmId nextChild() {
         return machine.bounds().mmIds().stream()
                 .filter(id -> !machine.alive(id))
@@ -47,8 +49,8 @@ public record SelectedPage(Machine machine, MmId mm, Va va) {
 
     /**
      * Appends default values, such as {@code mm=A va=v0}, for the arguments that the user has omitted from a typed
-     * command. The defaults are the selected process and address, the {@link #nextChild} for a fork, and the
-     * {@link #unmappedAddress} as the target ({@code to}) of mremap.
+     * command. The default for {@code mm} is the selected process, and for {@code va} the selected address. The default
+     * for fork's {@code child} is {@link #nextChild}, and for mremap's {@code to} it is {@link #unmappedAddress}.
      *
      * @param accepted the names of the arguments that the typed command takes
      * @param defaultable the arguments to fill in, from among {@code mm}, {@code va}, {@code child} and {@code to}
@@ -83,15 +85,15 @@ public record SelectedPage(Machine machine, MmId mm, Va va) {
     public Va unmappedAddress() {
         for (int index = 0; index < machine.bounds().vas(); index += folioPages()) {
             Va address = Va.of(index);
-            if (!address.equals(folioStart())
-                    && !machine.mms().any(space -> space.vmas().has(address))) {
+            boolean hasVma = machine.mms().any(space -> space.vmas().has(address));
+            if (!address.equals(folioStart()) && !hasVma) {
                 return address;
             }
         }
         return va;
     }
 
-    /** The selected address, then its folio's start, an {@link #unmappedAddress}, and some neighbours. */
+    /** The selected address, then the start of its folio, an {@link #unmappedAddress}, and some neighbours. */
     public List<Va> nearbyAddresses() {
         Set<Va> addresses = new LinkedHashSet<>(List.of(va, folioStart(), unmappedAddress()));
         if (machine.bounds().vas() <= FEW_ADDRESSES) {
@@ -100,7 +102,7 @@ public record SelectedPage(Machine machine, MmId mm, Va va) {
             // The next address exists. Add it, because reclaim and migration go through a folio PTE by PTE.
             addresses.add(va.plus(1));
         }
-        // Add the start of one more VMA, since a design may confuse two mappings.
+        // Add the start of one more VMA, since the implementation under test may confuse two mappings.
         machine.bounds().vaIds().stream()
                 .filter(other -> !addresses.contains(other) && beginsVma(other))
                 .findFirst()

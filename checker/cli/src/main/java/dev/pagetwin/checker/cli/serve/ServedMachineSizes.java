@@ -15,9 +15,15 @@ import java.util.List;
  */
 final class ServedMachineSizes {
     /**
-     * The machine for a start without a file. It is small enough to read. It has three processes ({@code mms}) with
-     * twelve virtual pages ({@code vas}) each, folios of up to four pages (order 2), and a shmem file of two pages
-     * (offsets). A page has two memory tags ({@code granules}). A tag and a page's data have 16 possible values each.
+     * The machine that is used when the user opens no file. It has:
+     * <ul>
+     *   <li>3 processes ({@code mms}) with 12 virtual pages ({@code vas}) each;
+     *   <li>24 page frames ({@code pages}) and 8 swap slots;
+     *   <li>2 memory tags in each page ({@code granules});
+     *   <li>16 possible values for a tag, and 16 for a page's data;
+     *   <li>the default swap configuration ({@code Profile});
+     *   <li>folios of up to 4 pages (order 2), and a shmem file of 2 pages ({@code offsets}).
+     * </ul>
      */
     private static final Bounds DEFAULT_MACHINE = new Bounds(
                     /* mms= */ 3,
@@ -37,13 +43,14 @@ final class ServedMachineSizes {
     private ServedMachineSizes() {}
 
     /**
-     * Adapts the default machine to a design. The machine gets the design's swap configuration (its profile). It also
-     * gets a region of tag storage, or contpte blocks, if the design can use them.
+     * Adapts the default machine to a design, which is the implementation under test. The machine gets a swap
+     * configuration that the design supports. If the design manages the RAM that holds tags (tag storage), the machine
+     * gets a region of such RAM. Otherwise it gets contpte blocks, if the design supports them.
      */
     static Bounds defaultMachineFor(Design design) {
         Bounds basic = DEFAULT_MACHINE.withProfile(design.profile(Profile.DEFAULT));
         if (design.managesTagStorage()) {
-            // Frames 0 to 3 are the tag storage of frames 4 to 19. Each of them holds the tags of four frames.
+            // Frames 0 to 3 are tag storage. Each holds the tags of four of the frames 4 to 19.
             return basic.withRegions(List.of(new Region(
                     /* memStart= */ 4,
                     /* memPages= */ 16,
@@ -57,17 +64,21 @@ final class ServedMachineSizes {
         return supportsContpte ? withContpte : basic;
     }
 
-    /** Returns a size with room for one more process and one more folio. */
+    /**
+     * Returns a larger size, with room for one more folio. It also has room for one more process, unless it has as many
+     * as the default machine already.
+     */
     static Bounds enlarge(Bounds bounds) {
         int folioPages = 1 << bounds.order();
         // Add enough addresses for a folio or a contpte block, whichever is larger.
         int extraAddresses = Math.max(folioPages, bounds.contPtes());
         int processes = bounds.mms() < DEFAULT_MACHINE.mms() ? bounds.mms() + 1 : bounds.mms();
         int addresses = Math.min(Va.MAX, bounds.vas() + extraAddresses);
-        // A large machine has enough frames already. Otherwise the frames are doubled, since system calls allocate only
-        // from one NUMA node, which has half of the frames.
+        // A large machine has enough frames already. A small machine gets one more folio's frames, and is then doubled:
+        // system calls allocate from only one NUMA node, and that node has half of the frames.
         int frames = ModelSize.isLarge(bounds) ? bounds.pages() : 2 * (bounds.pages() + folioPages);
-        // With several swap devices, more slots would change which device a slot number belongs to.
+        // The slots are divided evenly among the swap devices. If there are several devices, add no slots, since an
+        // existing slot could end up on another device.
         int slots = bounds.devices() == 1 ? Math.min(SlotId.MAX, bounds.slots() + folioPages) : bounds.slots();
         return new Bounds(
                 processes,

@@ -26,8 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * What {@code show --serve} opens in the browser: the design, the size of the modelled machine, and the initial steps.
- * A step is one operation of the modelled kernel. The command line fixes the design and the machine. The browser's
- * requests can only choose other steps.
+ * A step is one operation of the modelled kernel. In the browser the user can change the steps, but not the design or
+ * the machine.
  *
  * @param design the implementation under test
  * @param bug the id of the design's seeded bug (a deliberate mistake), or null
@@ -42,8 +42,8 @@ public record ServedModel(
     private static final int MAX_STEPS = 1_000;
 
     /**
-     * The web page holds the state after each step. This is the most PTEs, frames and swap slots that those states may
-     * have in total.
+     * Limits the size of the web page, which holds the state after each step. The number of steps times the entries of
+     * one state (its PTEs, frames, swap slots and shmem pages) may not exceed this value.
      */
     private static final int MAX_ENTRIES = 150_000;
 
@@ -55,8 +55,8 @@ public record ServedModel(
      * Opens a file: either a counterexample, which records a failing run, or a step file, which a user writes by hand.
      * Without a file, the run starts on the default machine with no steps.
      *
-     * @param selected the design that the user chose. If it is null, a counterexample runs on the design that it names.
-     *     Anything else then runs on pagetwin's reference implementation
+     * @param selected the design that the user chose, or null for the default. The default for a counterexample is the
+     *     design that it names. In all other cases the default is pagetwin's own implementation, the reference
      * @throws BadInput if the file is malformed, or does not suit the design
      * @throws Unsupported if the run is too long for the web page
      */
@@ -78,7 +78,7 @@ public record ServedModel(
         return openCounterexample(input, selected, compare).validated().enlarged();
     }
 
-    /** Opens steps that the caller has chosen. Throws as {@link #openFile} does. */
+    /** Opens a given list of steps, on a machine of a given size. Throws as {@link #openFile} does. */
     public static ServedModel openRun(SizedRun run, Design design, Compare compare) {
         return new ServedModel(design, /* bug= */ null, compare, run.bounds(), run.ops())
                 .validated()
@@ -91,8 +91,8 @@ public record ServedModel(
     }
 
     /**
-     * Refuses the files that are meant for a real kernel. A litmus test and a kernel's counterexample consist of system
-     * calls, and not of steps of the model.
+     * Refuses the files that are meant for a real kernel: litmus tests (short test programs), and counterexamples that
+     * were found on a kernel. Both consist of system calls, and not of steps of the model.
      *
      * @throws BadInput if the input has system calls in place of steps
      */
@@ -110,11 +110,13 @@ public record ServedModel(
     private static ServedModel openCounterexample(CexFiles.Input input, @Nullable Design selected, Compare compare) {
         Counterexample cex = input.parseSteps().counterexample();
         if (selected != null) {
-            // Refuse the counterexample's own design with other parameters, since it might pass for that reason alone.
+            // If the user has selected the design that the file names, its parameters must match the file's too. With
+            // other parameters the counterexample might pass although the bug is still there.
             DesignField.requireSameParameters(cex, selected);
+            // Switch to the closest swap configuration (profile) that the selected design supports.
             Bounds bounds =
                     cex.bounds().withProfile(selected.profile(cex.bounds().profile()));
-            // A deadlock or livelock shows only in the mode PROGRESS, so keep that mode if the counterexample has it.
+            // Only the mode PROGRESS detects a deadlock or livelock, so keep that mode if the counterexample has it.
             Compare comparison = cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare;
             // allOps() includes the final steps that read back and free all pages.
             return new ServedModel(selected, /* bug= */ null, comparison, bounds, cex.allOps());
@@ -143,9 +145,10 @@ public record ServedModel(
     }
 
     /**
-     * Returns a copy with a larger machine. A counterexample has the smallest machine on which it fails, which leaves
-     * the user no room for further steps such as a fork. The copy has room for one more process and one more folio.
-     * Returns this object unchanged if the larger machine does not suit the design, or if the steps would run
+     * Returns a copy with room for one more process and one more folio. The user needs that room for further steps such
+     * as a fork, because a counterexample comes with the smallest machine on which it fails.
+     *
+     * <p>Returns this object unchanged if the larger machine does not suit the design, or if the steps would run
      * differently on it.
      */
     private ServedModel enlarged() {

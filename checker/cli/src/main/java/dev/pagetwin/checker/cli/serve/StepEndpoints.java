@@ -26,11 +26,14 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Answers the requests that {@link StepServer} has let in. {@link #answer} lists the endpoints.
+ * Answers the HTTP requests of {@code show --serve}, after {@link StepServer} has checked that they are permitted.
+ * {@link #answer} lists the endpoints.
  *
- * <p>The user runs the model of the kernel one operation (a <em>step</em>) at a time. No run is kept between requests.
- * The URL of each request has all steps so far ({@link StepQuery}), and they are replayed on a newly booted model,
- * which gives a {@link ChosenRun}. The URL may also select a page of memory, near which steps are offered and searched.
+ * <p>The user runs the model of the kernel in a browser, one operation (a <em>step</em>) at a time. The server keeps no
+ * run between requests. Instead, the URL of each request lists all steps so far ({@link StepQuery}). Replaying them on
+ * a newly booted model gives a {@link ChosenRun}.
+ *
+ * <p>The URL may also select a page of memory. The server then offers and searches only steps near that page.
  */
 final class StepEndpoints {
     /** How long a new search waits for the previous search to end. A cancelled search needs a moment to notice. */
@@ -49,7 +52,7 @@ final class StepEndpoints {
         this.servedModel = servedModel;
     }
 
-    /** Answers a request, or sends the error that prevents it as plain text. */
+    /** Answers a request. If that fails, sends the error message as plain text. */
     void answerOrExplain(HttpExchange exchange, String endpoint) throws IOException {
         try {
             answer(exchange, endpoint, StepQuery.parse(exchange.getRequestURI().getRawQuery()));
@@ -73,8 +76,7 @@ final class StepEndpoints {
      * <ul>
      *   <li>the empty name is the main web page;
      *   <li>{@code next} is the HTML fragment with the possible next steps;
-     * <li>{@code take} adds what the user has typed or clicked ({@code query.typedLine()}) to the run, and redirects to
-     * the URL of the longer run;
+     *   <li>{@code take} adds what the user has typed or clicked to the run, and redirects to the longer run's URL;
      *   <li>{@code search} looks for further steps that make the run fail;
      *   <li>{@code download} is the run as a file.
      * </ul>
@@ -149,10 +151,11 @@ final class StepEndpoints {
     }
 
     /**
-     * Searches for a few further steps after which the design differs from the specification. Streams the search's
-     * reports as lines that begin with {@code progress}, {@code found}, {@code result} or {@code error}. The browser
-     * cancels by closing the connection: the next write then fails, {@code checkError} returns true, and the search
-     * stops.
+     * Searches for a few further steps after which the design differs from the specification. The response is a stream
+     * of lines, each of which begins with {@code progress}, {@code found}, {@code result} or {@code error}.
+     *
+     * <p>The browser cancels the search by closing the connection. The next write then fails, so
+     * {@link PrintWriter#checkError} returns true, which stops the search.
      */
     private void search(HttpExchange exchange, StepQuery query) throws IOException {
         ChosenRun run = replay(query);

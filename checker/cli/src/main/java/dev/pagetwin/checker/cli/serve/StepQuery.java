@@ -13,11 +13,12 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The query string of a request to {@link StepServer}, as in {@code ?steps=STEP;STEP&page=A+v0}. Its keys are:
+ * The query string of a request to {@link StepServer}, with which the user runs the model step by step in a browser. An
+ * example is {@code ?steps=STEP;STEP&page=A+v0}. The keys are:
  * <ul>
  *   <li>{@code steps}: the run so far, with semicolons between the steps;
  *   <li>{@code page}: the selected page of memory, as a process and a virtual address;
- *   <li>{@code line}: the step or move to take next;
+ *   <li>{@code line}: what the user has typed or clicked to extend the run, such as a step or a system call;
  *   <li>{@code progress}, without a value: also check for deadlocks, which is slower.
  * </ul>
  */
@@ -32,7 +33,11 @@ final class StepQuery {
 
     private StepQuery() {}
 
-    /** @throws BadInput if the query is too long, or has an unknown or repeated key */
+    /**
+     * Parses a query that is still URL-encoded. Null stands for a URL without a query.
+     *
+     * @throws BadInput if the query is too long, or has an unknown or repeated key
+     */
     static StepQuery parse(@Nullable String raw) {
         StepQuery query = new StepQuery();
         if (raw == null || raw.isEmpty()) {
@@ -41,31 +46,33 @@ final class StepQuery {
         requireAtMost(MAX_QUERY_LENGTH, raw, "the address");
         for (String pair : raw.split("&")) {
             String[] parts = pair.split("=", 2);
+            String key = parts[0];
             String value = parts.length == 1 ? "" : URLDecoder.decode(parts[1], StandardCharsets.UTF_8);
-            // put returns a previous value only if the key is repeated.
-            if (!KEYS.contains(parts[0]) || query.values.put(parts[0], value) != null) {
-                throw new BadInput("the address: found '" + requireAtMost(MAX_LINE_LENGTH, parts[0], "a key")
+            if (!KEYS.contains(key) || query.values.containsKey(key)) {
+                throw new BadInput("the address: found '" + requireAtMost(MAX_LINE_LENGTH, key, "a key")
                         + "', expected each of " + String.join(", ", KEYS) + " at most once");
             }
+            query.values.put(key, value);
         }
         return query;
     }
 
-    private static String requireAtMost(int longest, String text, String where) {
-        if (text.length() > longest) {
-            throw new BadInput(where + ": found " + text.length() + " characters, expected at most " + longest);
+    /** Returns the text, or throws if it is too long. {@code label} names the text in the error message. */
+    private static String requireAtMost(int maxLength, String text, String label) {
+        if (text.length() > maxLength) {
+            throw new BadInput(label + ": found " + text.length() + " characters, expected at most " + maxLength);
         }
         return text;
     }
 
-    /** Starts a run that has no steps yet, in the comparison mode that the query asks for. */
+    /** Starts a run that has no steps yet. The run also checks for deadlocks if the query has {@code progress}. */
     ChosenRun boot(ServedModel servedModel) {
         return new ChosenRun(servedModel, values.containsKey("progress") ? Compare.PROGRESS : servedModel.compare());
     }
 
     /**
-     * Takes the steps of the query. If the query has no {@code steps} key, takes the steps that the command line has
-     * opened. A bad step throws, and the run then keeps the steps before the bad step.
+     * Appends the query's steps to a run, and returns that run. If the query has no {@code steps} key, appends the
+     * steps that were opened on the command line. An invalid step throws, and leaves the run with the steps before it.
      */
     ChosenRun replayOn(ChosenRun run) {
         String steps = values.get("steps");
@@ -84,7 +91,7 @@ final class StepQuery {
         return requireAtMost(MAX_LINE_LENGTH, values.getOrDefault("page", ""), "page");
     }
 
-    /** The call or step to take next. */
+    /** The value of {@code line}, without extra white space. */
     String typedLine() {
         return requireAtMost(MAX_LINE_LENGTH, values.getOrDefault("line", ""), "the step")
                 .strip()
@@ -94,10 +101,13 @@ final class StepQuery {
     /** The relative URL that shows a run, with the same page of memory selected as in this query. */
     String urlOf(ChosenRun run) {
         String steps = run.ops().stream().map(op -> encode(OpText.of(op))).collect(Collectors.joining(";"));
-        return "./?steps=" + steps + (selectedPageName().isEmpty() ? "" : "&page=" + encode(selectedPageName()))
-                + (run.compare() == run.servedModel().compare() ? "" : "&progress");
+        String pageParameter = selectedPageName().isEmpty() ? "" : "&page=" + encode(selectedPageName());
+        // Only the key "progress" can give a run another comparison mode than the command line has set.
+        String progressParameter = run.compare() == run.servedModel().compare() ? "" : "&progress";
+        return "./?steps=" + steps + pageParameter + progressParameter;
     }
 
+    /** URL-encodes a text, but leaves the "=" of arguments such as {@code mm=A} readable. */
     private static String encode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("%3D", "=");
     }

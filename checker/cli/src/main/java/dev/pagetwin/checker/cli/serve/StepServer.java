@@ -25,7 +25,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * The HTTP server of {@code show --serve}, with which the user runs the model of the kernel in a browser, one operation
- * at a time. This class listens, and decides who may ask. {@link StepEndpoints} answers the requests.
+ * at a time. This class listens, and checks that a request is permitted. {@link StepEndpoints} answers the requests.
  *
  * <p>The server listens only on the loopback interface, and has two more protections:
  * <ul>
@@ -101,7 +101,8 @@ public final class StepServer implements AutoCloseable {
     private void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             String path = String.valueOf(exchange.getRequestURI().getRawPath());
-            // A request with several Host headers, or with none, gives a text that does not match.
+            // If the request has several Host headers, or none, the joined text does not match and the request is
+            // refused.
             String host = String.join(",", exchange.getRequestHeaders().getOrDefault("Host", List.of()));
             if (!host.matches(LOCAL_HOST)) {
                 send(exchange, HTTP_FORBIDDEN, PLAIN_TEXT, "this server answers only as 127.0.0.1 or localhost");

@@ -19,11 +19,21 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * An invariant, monitor or progress property, with a committed counterexample that breaks it.
+ * A property that pagetwin checks, together with a counterexample that breaks the property. The specification's web
+ * site ({@link SpecSite}) lists these pairs. There are three kinds of property:
+ * <ul>
+ *   <li>an invariant holds in every state or step;
+ *   <li>a monitor checks the order of the stores and flushes within one step;
+ *   <li>a progress property says that work can finish, or that memory can be freed.
+ * </ul>
+ *
+ * @param sentence the property in words
+ * @param cex the counterexample, which comes from a seeded bug: a mistake that was planted on purpose
  */
 record BrokenProperty(String name, String sentence, Counterexample cex) {
     /** The clearest counterexample breaks the fewest other properties, and then has the fewest steps. */
     private static final Comparator<Counterexample> CLEAREST = Comparator.<Counterexample>comparingInt(
+                    // broken() lists the names of the properties that the failing step violates.
                     cex -> cex.divergence().broken().size())
             .thenComparingInt(cex -> cex.steps().size());
 
@@ -63,16 +73,19 @@ record BrokenProperty(String name, String sentence, Counterexample cex) {
         return Collections.min(candidates, Comparator.comparing(BrokenProperty::cex, CLEAREST));
     }
 
-    /** The counterexample of each seeded bug, by its path below {@code counterexamples}. */
+    /** The counterexample of each seeded bug, keyed by its path below the directory {@code counterexamples}. */
     static Map<String, Counterexample> counterexamplesOfSeededBugs() {
-        // Outside a checkout, use the files in the jar: a directory "counterexamples" here would be the user's own.
-        Path directory =
-                System.getProperty("pagetwin.root") == null ? Counterexamples.bundled() : Counterexamples.directory();
+        // Outside a checkout of pagetwin, use the files in the jar. If the working directory has a "counterexamples"
+        // there, that directory is the user's own.
+        boolean isOutsideCheckout = System.getProperty("pagetwin.root") == null;
+        Path directory = isOutsideCheckout ? Counterexamples.bundled() : Counterexamples.directory();
         Map<String, Counterexample> files = new TreeMap<>();
         for (Path file : CexFiles.listFilesBelow(directory)) {
             String name = directory.relativize(file).toString();
-            if (!name.startsWith("syscalls/")
-                    && SeededBugs.named(Directories.name(file).replace(Counterexamples.EXTENSION, "")) != null) {
+            boolean isFromRealKernel = name.startsWith("syscalls/");
+            // The file of a seeded bug is named after that bug.
+            String bugId = Directories.name(file).replace(Counterexamples.EXTENSION, "");
+            if (!isFromRealKernel && SeededBugs.named(bugId) != null) {
                 files.put(name, CexFiles.read(file).counterexample());
             }
         }

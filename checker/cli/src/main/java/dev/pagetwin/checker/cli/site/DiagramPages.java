@@ -17,8 +17,11 @@ import java.util.stream.Collectors;
 
 /**
  * Generates the pages of the {@link SpecSite} that explain its state diagrams, such as the diagram of a PTE's states.
- * An <em>arrow</em> is a transition in a diagram, and a run <em>takes</em> the arrow if it makes that change of state.
- * Each arrow gets a page. So does each <em>trace</em>: a shortest run that takes an arrow by one particular operation.
+ * An <em>arrow</em> in a diagram is a change of state. A run <em>takes</em> the arrow if it makes that change. Each
+ * arrow gets a page.
+ *
+ * <p>Several operations may take the same arrow. For each of them there is a <em>trace</em>: a shortest run in which
+ * that operation takes the arrow. Each trace gets a page too.
  *
  * <p>Each {@code add} method adds pages to the site. Some also return a view: a record that the HTML templates read.
  */
@@ -27,11 +30,12 @@ final class DiagramPages {
     private static final String ANY_OPERATION = Sighting.ANY;
 
     private final SitePages pages;
+    /** Adds the page with an operation's source code, which the site calls its rule. */
     private final RulePages rulePages;
 
     /**
-     * Draws the diagrams. It also holds two kinds of recorded data: {@code traces()} has the traces of the model's
-     * arrows, and {@code kernels()} has, for each tested Linux kernel, the arrows that it was seen to take.
+     * Draws the diagrams, and holds the recorded data. {@code traces()} has all traces. {@code kernels()} says which
+     * arrows each tested Linux kernel was seen to take.
      */
     private final Flowcharts charts;
 
@@ -39,7 +43,7 @@ final class DiagramPages {
     record DiagramView(Diagram diagram, List<String> introduction, List<String> mermaid, List<ArrowView> arrows) {}
 
     /**
-     * An arrow, with the operations that cause it.
+     * An arrow, with the operations that take it.
      *
      * @param seen the Linux releases that were seen to take the arrow, such as "6.12, 7.3"; empty if there are none
      * @param evidence for each of those kernels, the system calls with which it took the arrow
@@ -52,6 +56,7 @@ final class DiagramPages {
     /**
      * An operation that takes an arrow.
      *
+     * @param rule the operation's source code
      * @param tracePage the path of the trace's page
      * @param steps the names of the trace's operations, in order
      * @param seen the Linux releases that were seen to take the arrow by this operation
@@ -84,11 +89,12 @@ final class DiagramPages {
         return view;
     }
 
-    /** Adds the trace and the rule of each operation that causes an arrow. */
+    /** Adds the pages of each operation that takes an arrow, and returns the view of the arrow. */
     private ArrowView addArrowTraces(Arrow arrow) {
         List<LinuxCalls> evidence = new ArrayList<>();
         for (SeenOnLinux linux : charts.kernels()) {
-            // The shortest system calls that made this kernel take the arrow; null if it was never seen to take it.
+            // A Sighting is the lookup key: an arrow and an operation. The result is the shortest sequence of system
+            // calls that made this kernel take the arrow, or null if the kernel was never seen to take it.
             String calls = linux.programs().get(new Sighting(arrow, ANY_OPERATION));
             if (calls != null) {
                 evidence.add(new LinuxCalls(linux.kernel(), calls));
@@ -103,7 +109,7 @@ final class DiagramPages {
                         .toList());
     }
 
-    /** Adds the pages for one operation that causes an arrow: its shortest run, and its rule. */
+    /** Adds the two pages for one operation that takes an arrow: its trace, and its source code. */
     private OperationView addOperation(ArrowTrace trace) {
         Arrow arrow = trace.arrow();
         String name = trace.operation().name();

@@ -20,10 +20,11 @@ import java.util.stream.Stream;
  * Writes the specification's state diagrams in the Mermaid language, for the web site and the manual.
  *
  * <p>A diagram shows the states of one object, such as a PTE or a swap slot. An arrow is a change from one state to
- * another, and is labelled with the operations that cause it.
+ * another, and is labelled with the operations that cause it. A run <em>takes</em> an arrow if it makes that change. A
+ * <em>trace</em> is a shortest run in which one particular operation takes the arrow.
  *
- * @param traces for each arrow and each operation that causes it, a shortest run that takes the arrow
- * @param kernels for each of some real kernels, the arrows that it was seen to take; may be empty
+ * @param traces a trace for each arrow and each operation that causes it
+ * @param kernels for each tested Linux kernel, the arrows that it was seen to take; may be empty
  */
 public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
     /** More names than this on an arrow make a diagram hard to read. */
@@ -35,6 +36,7 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
      */
     List<SeenOnLinux> kernelsThatTook(Arrow arrow, String operation) {
         Sighting sighting = new Sighting(arrow, operation);
+        // programs() has an entry for each pair of arrow and operation that was seen on the kernel.
         return kernels.stream()
                 .filter(kernel -> kernel.programs().containsKey(sighting))
                 .toList();
@@ -48,9 +50,13 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
     }
 
     /**
-     * The traces of an arrow, the most important first. Traces that need SPARC ADI (memory tagging on SPARC) come last.
-     * Apart from that, a trace ranks higher if its operation is a basic one ({@link Preset#CORE}), then if it was seen
-     * on Linux, and then if it is shorter. Note that false sorts before true.
+     * The traces of an arrow, the most important first. The sort keys are these, and false sorts before true:
+     * <ol>
+     *   <li>whether the trace needs SPARC ADI (memory tagging on SPARC);
+     *   <li>whether its operation is outside the basic set {@link Preset#CORE}: private memory, swap and fork;
+     *   <li>whether no real kernel was seen to take the arrow by that operation;
+     *   <li>the number of steps.
+     * </ol>
      */
     List<ArrowTrace> tracesByImportance(Arrow arrow) {
         return traces.tracesOf(arrow).stream()
@@ -64,7 +70,8 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
     }
 
     /**
-     * Returns a diagram's source. If it is compared with Linux, the arrows that no kernel was seen to take are dotted.
+     * Returns a diagram in the Mermaid language. If the diagram has been compared with real kernels, an arrow that no
+     * kernel was seen to take is dotted.
      */
     public String mermaid(Diagram diagram) {
         StringBuilder text = new StringBuilder("flowchart LR\n");
@@ -82,7 +89,11 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
         return text.toString();
     }
 
-    /** Mermaid's layout depends on the order of the arrows. In the order that is returned, no arrows cross. */
+    /**
+     * Orders the arrows so that none cross in Mermaid's layout. An arrow points forward if it leads to a later state in
+     * the enum {@link DiagramState}. The forward arrows come first, by their start, and the longest first among those
+     * with the same start. The other arrows follow, in descending order of start and end.
+     */
     private static List<Arrow> inDrawingOrder(List<Arrow> arrows) {
         Predicate<Arrow> forward = arrow -> arrow.from().compareTo(arrow.to()) < 0;
         Comparator<Arrow> longestFirst =
@@ -97,7 +108,8 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
     private String label(Arrow arrow) {
         List<ArrowTrace> ranked = tracesByImportance(arrow);
         if (arrow.diagram() == Diagram.OVERVIEW) {
-            // This diagram comes before the reader knows any operation, so it names Linux's functions.
+            // The overview is the first diagram on the site, where the reader does not know the model's operations yet.
+            // So it names their Linux functions instead. If kernels were tested, it names only operations seen on them.
             return ranked.stream()
                     .filter(trace -> !trace.isSparcAdi())
                     .map(ArrowTrace::operation)
@@ -120,6 +132,7 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
     /** Mermaid's JavaScript, which draws the diagrams in the browser, preceded by its licence. */
     static String mermaidScript() {
         String properties = Resource.text(Flowcharts.class, "/META-INF/maven/org.webjars.npm/mermaid/pom.properties");
+        // Mermaid comes in a webjar, whose paths contain the version. Take the version from the line "version=...".
         String version = properties.replaceFirst("(?s).*version=(\\S+).*", "$1");
         String webjar = "/META-INF/resources/webjars/mermaid/" + version;
         return "/*\n" + Resource.text(Flowcharts.class, webjar + "/LICENSE") + "*/\n"

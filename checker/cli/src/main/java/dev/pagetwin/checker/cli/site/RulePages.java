@@ -12,15 +12,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Generates the pages of the {@link SpecSite} that quote the specification's code: a page for each operation, whose
- * code is called its <em>rule</em>, and a page for each source file to which that code links.
+ * Generates the web pages of the {@link SpecSite} that quote the specification's code. Each operation of the
+ * specification gets a page with its code, which the site calls its <em>rule</em>. Calls in that code are links, so the
+ * source files that they lead to get pages too.
  *
  * <p>Each {@code add} method adds pages to the site. Some also return a view: a record that the HTML templates read.
  */
 final class RulePages {
     private final SitePages pages;
 
-    /** Knows which changes of state (arrows in a diagram) each operation causes. */
+    /** Holds the site's state diagrams. An arrow in a diagram is a change of state, which some operations cause. */
     private final Flowcharts charts;
 
     /** The operations whose pages have been added. */
@@ -38,7 +39,7 @@ final class RulePages {
      */
     record RuleView(String name, String function, String comment, String file, List<RuleSource.Span> spans) {}
 
-    /** A chapter, which is a package of operations on one subject. */
+    /** A chapter of the specification: the package with the operations on one subject, such as swap. */
     record ChapterView(String name, List<RuleView> rules) {}
 
     RulePages(SitePages pages, Flowcharts charts) {
@@ -57,6 +58,7 @@ final class RulePages {
                         .toList());
     }
 
+    /** Adds the page of an operation, unless the page exists already. Returns the operation's view in either case. */
     RuleView addRuleOnce(OpKind operation) {
         return rules.computeIfAbsent(operation, this::addRule);
     }
@@ -71,23 +73,36 @@ final class RulePages {
                 source.comment(),
                 source.file(),
                 RuleSource.highlight(source.file(), source.code()));
+        // There is one recorded run (a trace) for each pair of an arrow and an operation that causes it.
         List<Arrow> arrows = charts.traces().all().stream()
                 .filter(trace -> trace.operation() == operation)
                 .map(ArrowTrace::arrow)
                 .toList();
         pages.addFromTemplate(
-                "rules/" + operation + ".html", "rule", operation.name(), Map.of("rule", rule, "arrows", arrows));
+                "rules/" + operation + ".html",
+                /* template= */ "rule",
+                /* title= */ operation.name(),
+                Map.of("rule", rule, "arrows", arrows));
         return rule;
     }
 
-    /** Adds the page of a source file, unless it exists. Then does the same for every file to which its code links. */
+    /**
+     * Adds the page of a source file, unless the page exists already. Then does the same for every file to which its
+     * code links.
+     *
+     * @param file the file's name without {@code .java}. An empty name, which a span without a link has, is ignored
+     */
     void addSource(String file) {
-        // A span of code without a link has an empty file name.
-        if (file.isEmpty() || !sourceFiles.add(file)) {
+        if (file.isEmpty() || sourceFiles.contains(file)) {
             return;
         }
+        sourceFiles.add(file);
         List<RuleSource.Span> spans = RuleSource.highlight(file, RuleSource.fileText(file));
-        pages.addFromTemplate("source/" + file + ".html", "source", file + ".java", Map.of("spans", spans));
+        pages.addFromTemplate(
+                "source/" + file + ".html",
+                /* template= */ "source",
+                /* title= */ file + ".java",
+                Map.of("spans", spans));
         spans.forEach(span -> addSource(span.file()));
     }
 }

@@ -13,13 +13,16 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The source code of one operation of the specification, as the web site and {@code list ops} quote it. The build
- * copies the specification's sources into the jar, and this class cuts them up with regular expressions. The
- * expressions rely on the layout that the code formatter enforces.
+ * The source code of one operation of the specification, as the web site and the command {@code list ops} quote it.
+ * Each operation is a Java record. {@link #of} cuts that record out of its file, and {@link #highlight} splits code
+ * into pieces with styles and links.
  *
- * @param file the name of the top-level class
+ * <p>The build copies the specification's sources into the jar, where this class reads them. It parses them with
+ * regular expressions, which rely on the layout that the code formatter enforces.
+ *
+ * @param file the name of the source file, without {@code .java}
  * @param comment the record's javadoc as plain text, without its block tags
- * @param code the operation's record, with its guard (precondition) and its step (effect)
+ * @param code the text of the record, with the operation's precondition and effect
  */
 record RuleSource(String file, String comment, String code) {
     private static final String NO_STYLE = "";
@@ -43,14 +46,15 @@ record RuleSource(String file, String comment, String code) {
     private static final Pattern DECLARATION = Pattern.compile("\\bstatic [^=(;{]* (\\w+)\\(");
 
     /**
-     * A piece of highlighted code. The fields that do not apply are empty.
+     * A piece of highlighted code. A call of a static method is a link to {@code anchor} in {@code file}. The
+     * declaration of a static method is the target of such links, and has only an {@code anchor}.
      *
-     * @param file the source file that declares the method which this piece calls
-     * @param anchor the name of the called method. If {@code file} is empty, the name of the method that this piece
-     *     declares
+     * @param style "comment", "keyword", or empty
+     * @param file for a call, the source file that declares the method; otherwise empty
+     * @param anchor for a call or a declaration, the name of the method; otherwise empty
      */
     record Span(String text, String style, String file, String anchor) {
-        /** The templates escape a line break, so they get the lines one by one. */
+        /** The text as lines, for the HTML templates. They would escape a line break inside a value. */
         List<String> textLines() {
             return List.of(text.split("\n", -1));
         }
@@ -79,6 +83,7 @@ record RuleSource(String file, String comment, String code) {
     static String fileText(String file) {
         String resource = findResource(file);
         if (resource == null) {
+            // A chapter is a package of the specification's operations, such as op/swap.
             throw new IllegalStateException("no chapter has " + file + ".java");
         }
         return Resource.text(RuleSource.class, resource)
@@ -87,8 +92,8 @@ record RuleSource(String file, String comment, String code) {
     }
 
     /**
-     * Finds a class's source among the resources. Returns null unless the class is in {@code core} or below {@code op},
-     * whose packages are the specification's chapters.
+     * Returns the name of the resource with a class's source, or null if there is none. Looks in each package of
+     * operations ({@code op/swap} and so on), in {@code op/shared} and in {@code core}.
      */
     private static @Nullable String findResource(String file) {
         return Stream.concat(Ops.CHAPTERS.stream().map(chapter -> "op/" + chapter), Stream.of("op/shared", "core"))
@@ -106,25 +111,34 @@ record RuleSource(String file, String comment, String code) {
         return withoutHtml.replaceAll("\\s+", " ").strip();
     }
 
-    /** Highlights code from a file, and links its calls of the chapters' static methods. */
+    /**
+     * Splits code into spans. A call of a static method of the specification becomes a link to that method.
+     *
+     * @param file the name of the source file from which the code comes
+     * @param code the whole file, or a part of it
+     */
     static List<Span> highlight(String file, String code) {
         Map<String, Integer> declaredInCode = staticMethodPositions(code);
         Map<String, Integer> declaredInFile = staticMethodPositions(fileText(file));
         List<Span> spans = new ArrayList<>();
         int previousEnd = 0;
-        for (Matcher token = TOKEN.matcher(code); token.find(); previousEnd = token.end()) {
+        Matcher token = TOKEN.matcher(code);
+        while (token.find()) {
+            // The text between two tokens is plain.
             spans.add(Span.unlinked(code.substring(previousEnd, token.start()), NO_STYLE));
+            previousEnd = token.end();
             String text = token.group();
             String type = token.group("type");
             if (type != null && findResource(type) != null) {
-                // A call into another file of the specification.
-                spans.add(new Span(text, NO_STYLE, type, text.substring(type.length() + 1)));
+                // A call "Type.method" into another file of the specification.
+                String method = text.substring(type.length() + 1);
+                spans.add(new Span(text, NO_STYLE, /* file= */ type, /* anchor= */ method));
             } else if (declaredInCode.containsValue(token.start())) {
                 // A declaration, which links can point to.
                 spans.add(new Span(text, NO_STYLE, /* file= */ "", /* anchor= */ text));
             } else if (declaredInFile.containsKey(text) && code.charAt(token.start() - 1) != '.') {
-                // A call of a static method in the same file.
-                spans.add(new Span(text, NO_STYLE, file, text));
+                // A call of a static method in the same file. After a dot, the name would be another object's method.
+                spans.add(new Span(text, NO_STYLE, file, /* anchor= */ text));
             } else if (token.group("comment") != null) {
                 spans.add(Span.unlinked(text, "comment"));
             } else {
@@ -135,7 +149,7 @@ record RuleSource(String file, String comment, String code) {
         return spans;
     }
 
-    /** The position of each static method's name; for an overloaded method, the first position. */
+    /** Maps the name of each static method to the offset of that name in its first declaration in the code. */
     private static Map<String, Integer> staticMethodPositions(String code) {
         Map<String, Integer> positions = new HashMap<>();
         for (Matcher method = DECLARATION.matcher(code); method.find(); ) {

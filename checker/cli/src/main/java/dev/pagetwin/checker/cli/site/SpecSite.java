@@ -27,14 +27,13 @@ import java.util.stream.Stream;
  * Linux's memory management. The index shows state diagrams, such as the diagram of a PTE's states, and links to these
  * directories:
  * <ul>
- *   <li>{@code arrows}: a page for each arrow. An arrow is a transition in a diagram, and a run <em>takes</em> the
- *       arrow if it makes that change of state;
- *   <li>{@code rules}: a page for each operation of the specification. The operation's code is called its
- *       <em>rule</em>;
- *   <li>{@code traces}: for each arrow and each operation that causes it, a <em>trace</em>, which is a shortest run
- *       that takes the arrow by that operation;
- *   <li>{@code counterexamples}: for each checked property, a run in which a seeded bug (a deliberate mistake) violates
- *       it;
+ *   <li>{@code arrows}: a page for each arrow of a diagram. An arrow is a change of state, and a run <em>takes</em> the
+ *       arrow if it makes that change;
+ *   <li>{@code rules}: a page with the code of each operation of the specification;
+ *   <li>{@code traces}: for each arrow and each operation that causes it, a shortest run in which that operation takes
+ *       the arrow;
+ *   <li>{@code counterexamples}: for each property that pagetwin checks, a run that violates it. These runs come from
+ *       <em>seeded bugs</em>, which are mistakes planted on purpose;
  *   <li>{@code source}: the specification's source files.
  * </ul>
  *
@@ -84,6 +83,7 @@ public final class SpecSite {
         templateData.put(
                 "diagrams",
                 Stream.of(Diagram.values()).map(diagramPages::addDiagram).toList());
+        // A chapter is a package of operations on one subject, such as swap.
         templateData.put(
                 "chapters", Ops.CHAPTERS.stream().map(rulePages::addChapter).toList());
         // The core specifications: each is a small, separate model of one subject.
@@ -92,7 +92,7 @@ public final class SpecSite {
         }
         templateData.put("seen", diagramPages.seenOnLinuxTable());
         templateData.put("kernels", charts.kernels());
-        // How many states were searched for the traces, on each size of the model.
+        // The shortest runs were found by a search that stopped after this many states on each size of the model.
         templateData.put("searched", Phrases.count(ArrowTraces.STATES, "state"));
         // The introductory example, which follows one page through swap: a table in the index, and a page of its own.
         templateData.put("example", SwapExample.table());
@@ -106,17 +106,19 @@ public final class SpecSite {
     }
 
     /**
-     * Puts the lists of checked properties into the index's template data, and adds the counterexamples that they link
-     * to. There are two lists. The first has the properties of the model, each with a counterexample that breaks it (a
-     * {@link BrokenProperty}). The second has the further properties that are checked on real kernels. These are called
-     * kernel rules, and have nothing to do with the rules of operations.
+     * Puts two lists into the index's template data, and adds the pages of the counterexamples that the lists link to:
+     * <ul>
+     *   <li>{@code properties}: the properties that are checked on the model, each with a counterexample that breaks
+     *       it;
+     *   <li>{@code kernelRules}: the further properties that are checked on real kernels.
+     * </ul>
      */
-    private void addProperties(Map<String, Object> index) {
+    private void addProperties(Map<String, Object> templateData) {
         Map<String, List<BrokenProperty>> propertiesByKind = BrokenProperty.byKind();
         List<LinuxFindings.Rule> kernelRules = new ArrayList<>();
         // The kernel rules come from the module of "pagetwin linux". A build without that module supplies none.
         LinuxFindings.supplied().forEach(findings -> kernelRules.addAll(findings.rules()));
-        // The ids of the seeded bugs to whose counterexamples the lists link. A counterexample has the id of its bug.
+        // The ids of the seeded bugs whose counterexamples need a page. A counterexample has the same id as its bug.
         Set<String> linkedBugs = new HashSet<>();
         for (List<BrokenProperty> properties : propertiesByKind.values()) {
             for (BrokenProperty property : properties) {
@@ -125,7 +127,7 @@ public final class SpecSite {
                 kernelRules.removeIf(rule -> rule.name().equals(property.name()));
             }
         }
-        // A kernel rule links to a seeded bug of the model that breaks the rule, if there is one.
+        // modelBug() is the id of a seeded bug that breaks the same rule in the model, or empty if there is none.
         kernelRules.forEach(rule -> linkedBugs.add(rule.modelBug()));
         for (Counterexample cex : BrokenProperty.counterexamplesOfSeededBugs().values()) {
             SeededBug bug = SeededBugs.named(cex.id());
@@ -133,11 +135,11 @@ public final class SpecSite {
                 addCounterexample(cex, bug);
             }
         }
-        index.put("properties", propertiesByKind.entrySet());
-        index.put("kernelRules", kernelRules);
+        templateData.put("properties", propertiesByKind.entrySet());
+        templateData.put("kernelRules", kernelRules);
     }
 
-    /** Adds the page that shows how a seeded bug, a deliberately wrong kernel, violates a property. */
+    /** Adds the page that shows how a seeded bug violates a property. */
     private void addCounterexample(Counterexample cex, SeededBug bug) {
         RecordedRun run = RecordedRun.of(cex, bug.design());
         String replayCommand = "pagetwin replay " + cex.id();

@@ -29,8 +29,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The worked example on the site's index: a run that follows one tagged page through swap-out, fork, swap-in and the
- * release of its swap slot.
+ * The worked example on the first page of the specification's web site. It is a run that follows one tagged page
+ * through swap-out, fork, swap-in and the release of its swap slot.
  */
 final class SwapExample {
     private static final MmId A = MmId.of(0);
@@ -38,31 +38,38 @@ final class SwapExample {
     private static final Va VA = Va.of(0);
     private static final Pfn PAGE = Pfn.of(0);
 
+    /** In these steps, {@code Alloc.OK} lets an allocation in the kernel succeed. */
     private static final List<Op> STEPS = List.of(
+            // Process A maps a page, and stores tag 1 with the instruction STG.
             new Mmap(A, VA, /* len= */ 1, Prot.RW, /* mte= */ true),
             new Fault(A, VA, /* write= */ true, PAGE),
             new Stg(A, VA, /* granule= */ 0, /* tag= */ 1),
+            // Reclaim swaps the page out.
             new Reclaim.AddToSwap(PAGE, SlotId.of(0)),
-            new Reclaim.Unmap(A, VA, Alloc.OK, Alloc.OK),
-            new Reclaim.Writeback(PAGE, Alloc.OK),
+            new Reclaim.Unmap(A, VA, /* dup= */ Alloc.OK, /* tagalloc= */ Alloc.OK),
+            new Reclaim.Writeback(PAGE, /* tagalloc= */ Alloc.OK),
             new Reclaim.Drop(PAGE, /* busy= */ false),
+            // A forks B, which gets a copy of the swap entry.
             new Fork(A, B),
-            new Fork.CopyPte(A, Alloc.OK),
+            new Fork.CopyPte(A, /* dup= */ Alloc.OK),
+            // A swaps the page in through the swap cache, and reads the tag with the instruction LDG.
             new SwapIn.Lookup(A, VA),
             new SwapIn.Read(A, PAGE, /* bypass= */ false),
             new SwapIn.Map(A),
             new Ldg(A, VA, /* granule= */ 0),
+            // B exits, which zaps the last swap entry. The slot can then be freed.
             new Exit(B),
             new Zap(B),
             new FreeSwap(PAGE));
 
     private SwapExample() {}
 
+    /** Runs the steps on the predefined small machine "swap+fork". */
     static PassingRun run() {
         return PassingRun.of(Presets.get("swap+fork"), STEPS);
     }
 
-    /** A row for each step, with the states that it changes. */
+    /** A table with a row for each step. The first row shows all states, and a later row only those that change. */
     static SpecTable table() {
         PassingRun run = run();
         SpecTable table = new SpecTable("step", "operation", "A's PTE", "B's PTE", "page", "swap slot", "tag store");
@@ -84,7 +91,12 @@ final class SwapExample {
         return table;
     }
 
-    /** The states for one row: the PTE of each process, and then the page, the swap slot and the saved tags. */
+    /**
+     * The states for one row: the PTE of each process, and then the page, the swap slot and the saved tags.
+     *
+     * @param projection the state of each object after a step. The site has one state diagram for each kind of object,
+     *     so a {@link Diagram} here selects the kind
+     */
     private static List<DiagramState> columns(Projection projection) {
         List<DiagramState> states = new ArrayList<>(projection.statesIn(Diagram.PTE));
         for (Diagram diagram : List.of(Diagram.PAGE, Diagram.SLOT, Diagram.SAVED_TAGS)) {

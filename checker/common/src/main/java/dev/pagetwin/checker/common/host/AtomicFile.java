@@ -71,7 +71,11 @@ public final class AtomicFile {
         return Files.exists(file) && !Files.isRegularFile(file) && !Files.isDirectory(file);
     }
 
-    /** Removes this file's temporary copies left by dead processes. */
+    /**
+     * Removes the temporary files that dead processes have left behind for one file.
+     *
+     * @param prefix {@code .NAME.}, where NAME is the name of that file
+     */
     private static void removeAbandoned(Path directory, String prefix) {
         try (DirectoryStream<Path> paths = Files.newDirectoryStream(directory, entry -> {
             String name = String.valueOf(entry.getFileName());

@@ -78,8 +78,8 @@ public final class Directories {
     }
 
     /**
-     * Lists the temporary directories of {@link #replaceAtomically} in a parent directory. A killed process leaves them
-     * there.
+     * Lists the temporary directories that {@link #replaceAtomically} has created in {@code parent} and not removed
+     * yet. They stay there if the process is killed.
      */
     public static List<Path> unfinishedDirectories(Path parent) {
         String[] names = parent.toFile().list();
@@ -95,7 +95,7 @@ public final class Directories {
     }
 
     /**
-     * Runs the action in a temporary directory below {@code scratch}, then deletes it.
+     * Runs the work in a new temporary directory below {@code scratch}, and then deletes the temporary directory.
      *
      * @throws SetupException if the directory cannot be created or deleted, or the work fails with an I/O error
      */

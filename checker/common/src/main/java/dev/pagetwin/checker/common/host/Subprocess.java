@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs a host program with a timeout, and kills it on every exit path. */
+/** Runs an external program with a timeout. The program is killed on a timeout, on an interrupt, and at JVM exit. */
 public final class Subprocess {
     private final List<String> command;
     private final Map<String, String> environment = new HashMap<>(Map.of("LC_ALL", "C"));
@@ -50,7 +50,7 @@ public final class Subprocess {
         /**
          * The standard output of a command that had to succeed.
          *
-         * @throws SetupException if the command failed, with the prefix and the {@link #errorLine}
+         * @throws SetupException if the command failed. The message is {@code prefix} followed by {@link #errorLine}
          */
         public String outputOrThrow(String prefix) {
             if (!succeeded()) {
@@ -59,7 +59,10 @@ public final class Subprocess {
             return out;
         }
 
-        /** The first error line of the output, else its last line, else the exit code. */
+        /**
+         * One line that says why the command failed: the first line of output that looks like an error message. If
+         * there is none, returns the last line. If there is no output at all, returns the exit code.
+         */
         public String errorLine() {
             List<String> lines = (out + "\n" + err)
                     .lines()
@@ -74,8 +77,8 @@ public final class Subprocess {
         }
 
         /**
-         * Shortens an error line. Removes the "E: " with which apt begins an error, a final full stop with any "Updates
-         * for ..." remark of apt after it, and repeated spaces.
+         * Shortens an error line, such as apt's "E: Some problem. Updates for ...", to "Some problem". Also collapses
+         * repeated spaces.
          */
         private static String tidy(String errorLine) {
             return errorLine
@@ -86,7 +89,8 @@ public final class Subprocess {
     }
 
     /**
-     * Runs the command. Its output goes through files in {@code scratch}, so that no pipe can fill up.
+     * Runs the command. Its output goes to temporary files in the directory {@code scratch}, since a pipe could fill
+     * up.
      *
      * @throws SetupException if the command cannot start, exceeds the limit, or is interrupted
      * @throws UncheckedIOException if its output cannot be read back

@@ -7,7 +7,10 @@ import javax.xml.stream.XMLOutputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamWriter;
 
-/** Writes results as JUnit XML. Known failures are skipped tests; INCONCLUSIVE is an error. */
+/**
+ * Writes test results as JUnit XML. A known failure, which the user has accepted, is reported as a skipped test. The
+ * verdict INCONCLUSIVE is reported as an error.
+ */
 public final class JunitXml {
     private final XMLStreamWriter out;
 
@@ -57,18 +60,19 @@ public final class JunitXml {
         out.writeAttribute(name, replaceIllegalCharacters(value));
     }
 
-    /** Replaces characters that XML forbids. */
+    /** Replaces each character that XML forbids with a question mark. */
     static String replaceIllegalCharacters(String text) {
         StringBuilder legal = new StringBuilder();
         text.codePoints().forEach(c -> {
-            boolean control = c < ' ' && c != '\n' && c != '\t';
-            // XML 1.0 forbids lone surrogates and these two noncharacters.
-            boolean illegal = c >= 0xd800 && c <= 0xdfff || c == 0xfffe || c == 0xffff;
-            legal.appendCodePoint(control || illegal ? '?' : c);
+            boolean isControl = c < ' ' && c != '\n' && c != '\t';
+            boolean isLoneSurrogate = c >= 0xd800 && c <= 0xdfff;
+            boolean isNoncharacter = c == 0xfffe || c == 0xffff;
+            legal.appendCodePoint(isControl || isLoneSurrogate || isNoncharacter ? '?' : c);
         });
         return legal.toString();
     }
 
+    /** The number of test cases whose {@link #resultElement} is {@code element}. */
     private static String count(List<TestResult> cases, String element) {
         return String.valueOf(cases.stream()
                 .filter(test -> resultElement(test).equals(element))
@@ -78,6 +82,7 @@ public final class JunitXml {
     /** The child element that marks a test case's result; empty for a pass, which has none. */
     private static String resultElement(TestResult test) {
         return switch (test.verdict()) {
+            // REPRODUCED means that a deliberately planted bug failed as expected.
             case PASS, REPRODUCED -> "";
             case FAIL -> test.isKnownFailure() ? "skipped" : "failure";
             case SKIP -> "skipped";
@@ -93,6 +98,7 @@ public final class JunitXml {
         String element = resultElement(test);
         if (!element.isEmpty()) {
             out.writeStartElement(element);
+            // text() puts "FAIL (known)" before the message, which explains why the test counts as skipped.
             writeAttribute("message", test.isKnownFailure() ? test.text() : test.message());
             if (!element.equals("skipped")) {
                 writeAttribute("type", test.verdict().name());

@@ -16,7 +16,14 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** Applies {@link Json.Inline} and {@link Json.OmitNull}, for which Gson has no equivalent. */
+/**
+ * Makes Gson obey two annotations on the components of a record, when it writes the record as JSON:
+ * <ul>
+ *   <li>{@link Json.Inline} replaces a nested object with its members. If {@code b} has this annotation, then
+ *       <code>{"a": 1, "b": {"c": 2}}</code> becomes <code>{"a": 1, "c": 2}</code>. A null component adds no members.
+ *   <li>{@link Json.OmitNull} leaves the component out if it is null.
+ * </ul>
+ */
 final class RecordLayout implements TypeAdapterFactory {
     @Override
     public <T> TypeAdapter<T> create(Gson gson, TypeToken<T> type) {
@@ -30,7 +37,7 @@ final class RecordLayout implements TypeAdapterFactory {
             @Override
             public void write(JsonWriter out, T value) throws IOException {
                 JsonObject components = standard.toJsonTree(value).getAsJsonObject();
-                gson.getAdapter(JsonElement.class).write(out, merge(components, inline, omitNull));
+                gson.getAdapter(JsonElement.class).write(out, applyAnnotations(components, inline, omitNull));
             }
 
             @Override
@@ -40,6 +47,7 @@ final class RecordLayout implements TypeAdapterFactory {
         }.nullSafe();
     }
 
+    /** The JSON keys of a type's fields that have the annotation. */
     private static Set<String> keysWith(Class<? extends Annotation> annotation, Class<?> type) {
         Set<String> keys = new HashSet<>();
         for (Field field : type.getDeclaredFields()) {
@@ -51,7 +59,8 @@ final class RecordLayout implements TypeAdapterFactory {
         return keys;
     }
 
-    private static JsonObject merge(JsonObject components, Set<String> inline, Set<String> omitNull) {
+    /** Applies both annotations to a record's ordinary JSON object. If a key occurs twice, the first value stays. */
+    private static JsonObject applyAnnotations(JsonObject components, Set<String> inline, Set<String> omitNull) {
         JsonObject merged = new JsonObject();
         Map<String, JsonElement> members = merged.asMap();
         for (String key : components.keySet()) {

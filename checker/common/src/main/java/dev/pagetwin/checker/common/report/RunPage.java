@@ -12,14 +12,14 @@ import java.util.StringJoiner;
 import java.util.stream.Stream;
 
 /**
- * The HTML report of a run, with links to its counterexamples.
+ * The HTML report of one run of a pagetwin command, with links to the counterexamples that it has found.
  *
- * @param command the command that ran
- * @param lastLine the run's verdict and its reason
- * @param notes additional lines
- * @param found the counterexamples and their reports
- * @param sections the remaining sections, in order
- * @param document the {@code --json} output
+ * @param command the name of the command, such as {@code check}
+ * @param lastLine the last line that the command prints: its verdict, such as PASS, and the reason
+ * @param notes further lines of text about the run
+ * @param found a link to each counterexample's own report
+ * @param sections the tables and charts of the report, in order
+ * @param document the data that {@code --json} prints, which is also embedded in the page
  */
 public record RunPage(
         String command,
@@ -47,7 +47,9 @@ public record RunPage(
      * @param rows the table rows; the table is omitted if empty. A cell of several lines keeps its layout
      */
     public record Section(String title, String note, String plot, List<String> head, List<List<String>> rows) {
-        /** A section for each test that has a table of outcomes. */
+        /**
+         * A section for each litmus test among the tests. Other tests have no table of outcomes, and get no section.
+         */
         public static List<Section> ofOutcomes(List<TestResult> tests) {
             List<Section> sections = new ArrayList<>();
             for (TestResult test : tests) {
@@ -60,8 +62,9 @@ public record RunPage(
         }
 
         /**
-         * The table of a litmus test, which is a short program of system calls. There is a row for each outcome, and a
-         * column for each design or kernel. A cell counts the runs that had the outcome.
+         * The table of a litmus test, which is a short program of system calls that is run many times. An outcome is
+         * the set of values that one run observed. There is a row for each outcome, and a column for each design or
+         * kernel that was tested. A cell counts the runs that had the outcome.
          */
         private static Section of(String title, OutcomeRows table) {
             List<String> head = new ArrayList<>(List.of("outcome"));
@@ -105,7 +108,7 @@ public record RunPage(
         model.put("found", found);
         model.put("sections", templateVariables(sections));
         model.put("data", Templates.jsonForScript(document));
-        return Templates.page(RunPage.class, "run", model, "");
+        return Templates.page(RunPage.class, "run", model, /* script= */ "");
     }
 
     /** The template variables of one section: its texts, its table headings, and a list of cells for each row. */
@@ -116,6 +119,7 @@ public record RunPage(
         for (List<String> row : section.rows()) {
             List<Map<String, Object>> cells = new ArrayList<>();
             for (int i = 0; i < row.size(); i++) {
+                // The first cell of a row is never split into lines.
                 boolean isMultiLine = i > 0 && row.get(i).contains("\n");
                 cells.add(Map.ofEntries(
                         Map.entry("text", isMultiLine ? "" : row.get(i)),
@@ -138,7 +142,9 @@ public record RunPage(
                 Map.entry("table", !rows.isEmpty()));
     }
 
-    /** The page with another last line, for example after the baseline of known failures has changed the verdict. */
+    /**
+     * Renders the HTML with another last line. For example, FAIL becomes PASS if the user has accepted all failures.
+     */
     public String html(VerdictLine otherLine) {
         return new RunPage(command, otherLine, notes, found, sections, document).html();
     }
