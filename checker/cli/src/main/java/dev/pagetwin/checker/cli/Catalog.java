@@ -15,18 +15,18 @@ import java.util.function.Function;
 /**
  * One of the lists that {@code pagetwin list} or {@code pagetwin linux list} prints, such as the list of operations. A
  * catalog holds both forms of its list, and {@link #print} chooses between them. {@link ModelCatalogs} builds most of
- * the model's lists.
+ * the lists of {@code pagetwin list}.
  *
  * @param lines the text form: for each item, a heading and indented paragraphs
  * @param json the form for {@code --json}: for each item, a record whose components become the keys
  */
 public record Catalog(List<String> lines, List<? extends Object> json) {
     /**
-     * A property that the checker verifies.
+     * An item of {@code pagetwin list invariants}: a rule that pagetwin checks in the model.
      *
      * @param kind "invariant" (checked after a step), "monitor" (checked during a step) or "progress" (liveness)
      * @param sentence what the property demands
-     * @param onKernels whether and how real kernels are checked for it too
+     * @param onKernels whether and how real kernels are checked for this property too
      */
     public record Property(String name, String kind, String sentence, KernelCheck onKernels) {
         /** Returns every property that is checked in the model. */
@@ -52,7 +52,7 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
             Rationale rationale = HardwareRules.rationale(name);
             if (rationale != null) {
                 lines.addAll(rationale.lines());
-                // A violation of such a rule is only reported for a human to review. It does not fail the run.
+                // Unless both the harm and the source are known, a violation is only reported for a human to review.
                 if (!rationale.justifiesFailure()) {
                     lines.add("asks for review, and fails nothing");
                 }
@@ -97,5 +97,6 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         return new Catalog(lines, items.stream().map(json).toList());
     }
 
+    /** The harm and the source are those of a hardware rule, and are empty for other properties. */
     private record PropertyJson(String name, String kind, String sentence, String harm, String source) {}
 }

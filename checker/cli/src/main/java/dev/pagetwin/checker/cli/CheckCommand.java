@@ -28,8 +28,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code pagetwin check}: tests a design with random steps. A design is the implementation under test: the reference,
- * another built-in one, or a user's class.
+ * {@code pagetwin check}: tests an implementation against the specification, with random steps. The implementation
+ * under test is called the <em>design</em>. It is a user's class or a built-in design. The default is pagetwin's own
+ * implementation, the <em>reference</em>.
  *
  * <p>This class only turns the options into a call of {@link DesignTarget#check}. With {@code --watch},
  * {@link DesignWatch} repeats that call each time the user saves the design.
@@ -49,12 +50,14 @@ import picocli.CommandLine.Option;
             "  pagetwin check --design org.example.MyTags --classpath mytags.jar"
         })
 final class CheckCommand extends Command {
+    /** How long to search. */
     @ArgGroup
     private BudgetOptions budgetOptions = new BudgetOptions();
 
     @Mixin
     private SeedOptions seedOptions = new SeedOptions();
 
+    /** The presets to test. A preset is a size of the model, with the operations that may run in it. */
     @Mixin
     private PresetOptions presets = new PresetOptions();
 
@@ -73,6 +76,7 @@ final class CheckCommand extends Command {
             description = "Check the design again at each save, until Ctrl-C. The last failure is replayed first.")
     private boolean watch;
 
+    /** How strictly the design is compared with the specification. */
     @Mixin
     private CompareOptions comparison = new CompareOptions();
 
@@ -91,6 +95,7 @@ final class CheckCommand extends Command {
     @Option(names = "--verbose", description = "Print all that was tested, with coverage tables.")
     private boolean verbose;
 
+    /** Whether the search runs in this JVM or on a Spark cluster. */
     @Mixin
     private ShardOptions engine = new ShardOptions();
 
@@ -101,17 +106,18 @@ final class CheckCommand extends Command {
     @Override
     public Integer call() {
         if (threads != null) {
-            rejectOptions("with --threads", "--engine", "--master", "--shards", "--conf");
+            rejectOptions(/* mode= */ "with --threads", "--engine", "--master", "--shards", "--conf");
         }
         if (watch) {
-            rejectOptions("with --watch", "--bisect", "--engine", "--master", "--shards", "--conf");
-            // Validate the presets and the outputs now, since no edit of the design could correct an error in them.
+            rejectOptions(/* mode= */ "with --watch", "--bisect", "--engine", "--master", "--shards", "--conf");
+            // These two calls throw if a preset is unknown or an output is not writable. Fail now rather than keep
+            // watching, since no edit of the design could correct such an error.
             PresetSelection.expandNames("--preset", presets.names());
             reports.checkWritable(out);
             return new DesignWatch(this, designs, this::replayAndCheck, this::report).watchUntilStopped();
         }
         return report(context -> {
-            designs.compile(context.progress(), directory -> {});
+            designs.compile(context.progress(), /* searched= */ directory -> {});
             return check(designs, context);
         });
     }
@@ -122,8 +128,9 @@ final class CheckCommand extends Command {
     }
 
     /**
-     * One round of {@code --watch}: replays the failure of the previous round, and searches only if that now passes.
-     * The replay and the search each load the design, so that the replay does not add to the search's coverage.
+     * With {@code --watch}, checks one saved version of the design. It first replays the failure of the previous
+     * version, and searches only if that replay now passes. The replay and the search load separate copies of the
+     * design, so that the reported code coverage is that of the search alone.
      */
     private RunResult replayAndCheck(
             DesignOptions designOptions, @Nullable Counterexample lastFailure, RunContext context) {
@@ -140,6 +147,7 @@ final class CheckCommand extends Command {
     private RunResult check(DesignOptions designOptions, RunContext context) {
         // The cluster is null if the search runs in this JVM.
         try (@Nullable SearchCluster cluster = engine.connect()) {
+            // Null means the reference.
             Design design = designOptions.loadIfSelected();
             Compare compare = comparison.of(design);
             RandomCheck.Settings settings = new RandomCheck.Settings(

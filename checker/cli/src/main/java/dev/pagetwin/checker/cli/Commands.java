@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.ServiceLoader;
 import picocli.CommandLine;
 
-/** The commands of {@code pagetwin}. */
+/** Lists the subcommands of {@code pagetwin}, and builds the picocli parser for them. */
 public final class Commands {
     /** All commands, in the order of the help. The commands for maintainers come last, and are hidden. */
     private static final List<Class<? extends Command>> ALL = List.of(
@@ -25,39 +25,49 @@ public final class Commands {
     private Commands() {}
 
     /**
-     * The parser for these arguments. It gets only the requested command where possible, as each costs start-up time.
+     * Builds the parser for a command line. Each subcommand costs start-up time, so if the arguments begin with a
+     * subcommand's name, the parser gets only that subcommand.
      */
     public static CommandLine parser(Pagetwin root, String... args) {
         CommandLine parser = new CommandLine(root);
         List<String> words = List.of(args);
-        if (addCommands(parser, ALL, words)) {
+        boolean foundRequestedCommand = addCommands(parser, ALL, words);
+        if (foundRequestedCommand) {
             return parser;
         }
+        // Other modules may add groups of subcommands under one word, such as "linux" in "pagetwin linux check".
         for (CommandGroup group : ServiceLoader.load(CommandGroup.class, Commands.class.getClassLoader())) {
             CommandLine groupParser = new CommandLine(group);
             parser.addSubcommand(groupParser);
-            boolean isRequested = words.indexOf(groupParser.getCommandName()) == 0;
-            addCommands(groupParser, group.commands(), isRequested ? words.subList(1, words.size()) : List.of());
+            boolean isRequested = startsWith(words, groupParser.getCommandName());
+            List<String> wordsAfterGroup = isRequested ? words.subList(1, words.size()) : List.of();
+            addCommands(groupParser, group.commands(), wordsAfterGroup);
         }
         return parser;
     }
 
     /**
-     * Adds only the command that the first word names, and returns true. If the word names none, adds all commands and
-     * returns false. {@code help} and {@code completion} count as none, since they describe all the others.
+     * If the first word names one of the commands, adds only that command and returns true. Otherwise adds all commands
+     * and returns false. {@code help} and {@code completion} also get all commands, since they describe the others.
      */
     private static boolean addCommands(
             CommandLine parent, List<Class<? extends Command>> commands, List<String> words) {
         List<Class<? extends Command>> requested = commands.stream()
                 .filter(command -> command != HelpCommand.class && command != CompletionCommand.class)
-                .filter(command -> words.indexOf(name(command)) == 0)
+                .filter(command -> startsWith(words, name(command)))
                 .toList();
-        for (Class<? extends Command> command : requested.isEmpty() ? commands : requested) {
-            CommandLine parser = new CommandLine(command);
+        for (Class<? extends Command> commandClass : requested.isEmpty() ? commands : requested) {
+            CommandLine parser = new CommandLine(commandClass);
             parent.addSubcommand(parser);
-            parser.<Command>getCommand().optionGroups().apply(parser);
+            // Make the command's help list its options under headings.
+            Command command = parser.getCommand();
+            command.optionGroups().apply(parser);
         }
         return !requested.isEmpty();
+    }
+
+    private static boolean startsWith(List<String> words, String word) {
+        return words.indexOf(word) == 0;
     }
 
     private static String name(Class<?> command) {

@@ -14,18 +14,24 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Implements {@code hunt --bless}, which updates the counterexample files that the repository has for the seeded bugs.
+ * Updates the counterexample files in the repository, for {@code pagetwin hunt --bless}. There is one file for each
+ * seeded bug, which is a bug that is kept on purpose to test pagetwin. {@code hunt} searches for these bugs again, and
+ * passes each counterexample that it finds to {@link #update}.
  *
- * <p>A newly found counterexample replaces the committed one if it is shorter, or if the committed one is for other
- * bounds or another comparison mode. If both have the same steps, the file is refreshed and keeps its hand-written
- * description.
+ * <p>The <em>setup</em> of a counterexample is the size of the model (its bounds), and the way in which the
+ * implementation is compared with the specification. There are three cases:
+ * <ul>
+ *   <li>The setup and the steps are the same. The file is regenerated, but keeps its hand-written description.
+ *   <li>The setup differs, or the new counterexample is shorter. The new counterexample replaces the old.
+ *   <li>Otherwise the file is left alone.
+ * </ul>
  */
 final class CounterexampleUpdater {
     private final Path directory;
     /** The files that exist before the search. */
     private final Map<String, CexFile> committedByBugId = new LinkedHashMap<>();
 
-    /** Reads the existing files, so that errors appear before the search. */
+    /** Reads the existing files, so that a malformed file is reported before the search starts. */
     CounterexampleUpdater(Path directory, List<SeededBug> bugs) {
         this.directory = directory;
         Output.checkWritable(directory);
@@ -41,7 +47,7 @@ final class CounterexampleUpdater {
         return directory.resolve(bug.category()).resolve(bug.id() + Counterexamples.EXTENSION);
     }
 
-    /** Writes the file if it is missing or differs in more than prose, and returns a status message. */
+    /** Creates or updates the bug's file if necessary, and returns a few words that say what was done. */
     String update(SeededBug bug, Counterexample found) {
         CexFile old = committedByBugId.get(bug.id());
         Counterexample written = old == null ? found : chooseReplacement(old.counterexample(), found);
@@ -55,17 +61,23 @@ final class CounterexampleUpdater {
         if (old == null) {
             return "written";
         }
-        return sameSteps(old.counterexample(), found) ? "updated, prose kept" : "replaced, description to review";
+        return sameSetupAndSteps(old.counterexample(), found)
+                ? "updated, prose kept"
+                : "replaced, description to review";
     }
 
     /** The replacement, or null to keep the old file. */
     private static @Nullable Counterexample chooseReplacement(Counterexample old, Counterexample found) {
-        if (!sameSteps(old, found)) {
+        if (!sameSetupAndSteps(old, found)) {
             boolean isShorter = found.steps().size() < old.steps().size();
-            boolean replacesOld = isShorter || !sameMachine(old, found);
+            boolean replacesOld = isShorter || !sameSetup(old, found);
             return replacesOld ? found.withIdAndTitle(old.id(), old.title()) : null;
         }
-        // The steps are the same. Keep the old prose, the old source (its seed), and any proof that they are minimal.
+        // The steps are the same, so these parts of the old file are still true:
+        // - description and why: the hand-written explanation;
+        // - end: the further steps after which a program notices the bug (unless the search has found these anew);
+        // - minimal: whether the steps are proved to be the fewest;
+        // - source: the search that first found the steps.
         return found.withIdAndTitle(old.id(), old.title())
                 .withDescription(old.description(), old.why())
                 .withEnd(found.end() == null ? old.end() : found.end())
@@ -73,14 +85,15 @@ final class CounterexampleUpdater {
                 .withSource(old.source());
     }
 
-    /** Whether both counterexamples have the same model bounds and the same comparison mode. */
-    private static boolean sameMachine(Counterexample old, Counterexample found) {
-        // A file keeps its own bounds when its bug moves to another preset.
-        boolean moved = !old.preset().equals(found.preset());
-        return (moved || old.bounds().equals(found.bounds())) && old.compare() == found.compare();
+    private static boolean sameSetup(Counterexample old, Counterexample found) {
+        // The bounds come from a preset, which is a named configuration of the model. If the bug is now searched for in
+        // another preset, the old file may keep its own bounds, so they are not compared.
+        boolean presetHasChanged = !old.preset().equals(found.preset());
+        boolean boundsAreAcceptable = presetHasChanged || old.bounds().equals(found.bounds());
+        return boundsAreAcceptable && old.compare() == found.compare();
     }
 
-    private static boolean sameSteps(Counterexample old, Counterexample found) {
-        return sameMachine(old, found) && old.steps().equals(found.steps());
+    private static boolean sameSetupAndSteps(Counterexample old, Counterexample found) {
+        return sameSetup(old, found) && old.steps().equals(found.steps());
     }
 }

@@ -25,13 +25,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Detects that the user has saved one of a design's files, for {@link DesignWatch}. A design is the user's Java
- * implementation under test.
+ * Detects that the user has saved a file of their design, which is the Java implementation under test.
+ * {@link DesignWatch} then checks the design again. One such check is called a <em>round</em>.
  *
- * <p>A round is one check of the design. At its start, this class records a stamp of each file: the inode number, size
- * and change time. Later it polls the files and compares the stamps. Polling is cheap, as a design has few files. File
- * system events are not used, because they would be lost when a parent directory is moved or a symbolic link is
- * retargeted.
+ * <p>At the start of a round, this class records a <em>stamp</em> of each file: its inode number, size and change time.
+ * Later it polls the files and compares the stamps. Polling is cheap, as a design has few files. File system events are
+ * not used, because they would be lost when a parent directory is moved or a symbolic link is retargeted.
  *
  * <p>Not thread-safe.
  */
@@ -66,7 +65,9 @@ final class DesignSaves {
         initialStamps.putAll(stampAll());
     }
 
-    /** Also follows the Java files of a directory. Call it before they are read, so that no save is missed. */
+    /**
+     * Adds the Java files of a directory to the watch. Call this before they are compiled, so that no save is missed.
+     */
     void watchSourceDirectory(Path directory) {
         if (sourceDirectories.add(directory)) {
             stamp(sourcesIn(directory)).forEach(initialStamps::putIfAbsent);
@@ -89,14 +90,15 @@ final class DesignSaves {
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             Map<Path, String> earlier = latest;
             latest = poll();
-            if (latest.equals(earlier) && !changed.isEmpty()) {
+            boolean isStable = latest.equals(earlier);
+            if (isStable && !changed.isEmpty()) {
                 return changed.stream().map(Directories::name).distinct().toList();
             }
         }
         return List.of();
     }
 
-    /** Notes the files that have changed, and returns the present stamps. */
+    /** Adds to {@link #changed} each file whose stamp differs from its initial stamp. Returns the current stamps. */
     private Map<Path, String> poll() {
         Map<Path, String> now = stampAll();
         Stream.concat(now.keySet().stream(), initialStamps.keySet().stream())
@@ -107,7 +109,9 @@ final class DesignSaves {
 
     private Map<Path, String> stampAll() {
         List<Path> files = new ArrayList<>();
-        watchedPaths.forEach(path -> files.addAll(Files.isDirectory(path) ? classesAndJarsBelow(path) : List.of(path)));
+        for (Path path : watchedPaths) {
+            files.addAll(Files.isDirectory(path) ? classesAndJarsBelow(path) : List.of(path));
+        }
         sourceDirectories.forEach(directory -> files.addAll(sourcesIn(directory)));
         return stamp(files);
     }
@@ -126,7 +130,7 @@ final class DesignSaves {
         return stamps;
     }
 
-    /** The class files and jars below a directory. Other files are ignored, since the check may write reports there. */
+    /** The class files and jars below a directory. Other files may be pagetwin's own reports, so they are ignored. */
     private static List<Path> classesAndJarsBelow(Path top) {
         List<Path> files = new ArrayList<>();
         try {

@@ -42,8 +42,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class DesignWatch {
     /**
-     * How long a cancelled round gets to end. A round notices the cancellation sooner, unless the design is stuck in a
-     * method of the JDK.
+     * How long to wait for the check's thread after a cancellation. The check normally stops much sooner, unless the
+     * design is stuck in a method of the JDK.
      */
     private static final Duration CANCEL_TIMEOUT = Duration.ofSeconds(5);
 
@@ -67,15 +67,14 @@ final class DesignWatch {
     private final DesignOptions designOptions;
 
     private final Check check;
-    /** Takes some work, runs it, prints and writes its reports, and returns its exit code. */
+    /** Runs the function that it is given, prints and writes the reports of the result, and returns the exit code. */
     private final ToIntFunction<Function<RunContext, RunResult>> runAndReport;
 
-    /** The failure of the last round whose check ran to its end; null if that round had no counterexample. */
+    /** The counterexample that the last completed check has found, or null if it has found none. */
     private @Nullable Counterexample lastFailure;
     /** The exit code of the last round that finished. */
     private int exitCode = ExitCode.INCONCLUSIVE;
 
-    /** @param runAndReport runs some work, prints and writes its reports, and returns its exit code */
     DesignWatch(
             Command command,
             DesignOptions designOptions,
@@ -102,26 +101,27 @@ final class DesignWatch {
             if (finished && !command.stop().shouldStop()) {
                 printLine("watch: waiting for a save; Ctrl-C ends");
             }
-            // Wait for a save or Ctrl-C. After a round that a save has cancelled, the changed files are known already.
+            // Wait for a save or Ctrl-C. If a save has cancelled the round, that save counts, so this returns soon.
             List<String> changed = saves.awaitSave(command.stop());
             if (command.stop().shouldStop()) {
                 return exitCode;
             }
             printLine("");
-            printLine("watch: " + Phrases.first(1, changed) + " changed");
+            // Prints, for example, "watch: MyTags.java and 2 more changed".
+            printLine("watch: " + Phrases.first(/* limit= */ 1, changed) + " changed");
         }
     }
 
     /**
-     * Runs and reports one round, and returns false if it was cancelled. An error that would end {@code check} without
-     * {@code --watch}, such as a compile error, is only printed here, so that the user can correct it.
+     * Runs and reports one round, and returns false if it was cancelled. An error, such as a compile error, is printed
+     * but does not end the command, so that the user can correct it.
      */
     private boolean runRound(DesignSaves saves) {
-        // A live list: the round adds a message to it for each file that cannot be written.
+        // This is the top-level command's own list. During the round, each failed write of a file adds a message to it.
         List<String> writeErrors = command.root().writeErrors();
         // A snapshot of the JVM's global settings, which the design may change.
         JvmSettings settings = new JvmSettings();
-        // Each round has its own copy, since the thread of a cancelled round may still be running and compiling.
+        // Each round has its own copy, since the thread of a cancelled round may still be using the previous copy.
         DesignOptions roundOptions = designOptions.unloadedCopy();
         saves.beginRound();
         try {
@@ -138,7 +138,7 @@ final class DesignWatch {
             writeErrors.forEach(error -> printLine("pagetwin: " + error));
             writeErrors.clear();
             roundOptions.unload();
-            // Forget the source lines at which this version of the design has thrown, since the next version differs.
+            // pagetwin remembers the source lines at which the design has thrown. An edit makes them out of date.
             ThrowSites.forgetAll();
             settings.restore();
         }
@@ -158,7 +158,7 @@ final class DesignWatch {
             }
             throw CaughtExceptions.rethrow(e);
         }
-        // The file of the first failing test that has a counterexample.
+        // Find the counterexample of the first failing test that has one. The check has written it to a file.
         Path counterexampleFile = result.tests().stream()
                 .filter(context::failsRun)
                 .map(TestResult::counterexample)

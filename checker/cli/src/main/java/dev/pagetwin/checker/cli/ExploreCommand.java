@@ -28,8 +28,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code pagetwin explore}: tests a design (the Java implementation under test) in every reachable state of small
- * models. This class validates the options, and leaves the search to {@link ExhaustiveCheck}.
+ * {@code pagetwin explore}: tests a design in every reachable state of small models. The design is the Java
+ * implementation under test. By default it is pagetwin's own, the <em>reference</em>. With {@code --bug}, it is an
+ * implementation with a seeded bug, which is a bug that is kept on purpose to test pagetwin.
+ *
+ * <p>This class validates the options, and leaves the search to {@link ExhaustiveCheck}.
  */
 @CommandLine.Command(
         name = "explore",
@@ -52,6 +55,7 @@ final class ExploreCommand extends Command {
     @Mixin
     private DesignOptions designs = new DesignOptions();
 
+    /** How strictly the design is compared with the specification. */
     @Mixin
     private CompareOptions comparison = new CompareOptions();
 
@@ -84,6 +88,7 @@ final class ExploreCommand extends Command {
             description = "On Spark: a directory that all workers reach, to recover from a lost one.")
     private @Nullable String checkpoint;
 
+    /** Whether the search runs in this JVM or on a Spark cluster. */
     @Mixin
     private ShardOptions engine = new ShardOptions();
 
@@ -99,9 +104,11 @@ final class ExploreCommand extends Command {
     /** @throws BadInput if the options conflict, the bug or design is unknown, or an output is not writable */
     @Override
     public Integer call() {
-        SeededBug seededBug = bug == null ? null : Names.bug("--bug", bug);
+        SeededBug seededBug = bug == null ? null : Names.bug(/* where= */ "--bug", bug);
         rejectConflicts();
         search.checkWritable();
+        // reports.run calls the lambda, writes the reports, and returns the exit code. Its budget, seed and threads
+        // are meant for a random search, so they get placeholders here.
         return reports.run(
                 this, Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, out, context -> explore(seededBug, context));
     }
@@ -125,8 +132,8 @@ final class ExploreCommand extends Command {
     private RunResult explore(@Nullable SeededBug seededBug, RunContext context) {
         Design chosen = designs.loadOrReference();
         Compare compare = comparison.of(chosen);
-        ExhaustiveCheck check =
-                search.check(seededBug == null ? chosen : seededBug.design(), compare, seededBug, specOnly, depth);
+        Design tested = seededBug == null ? chosen : seededBug.design();
+        ExhaustiveCheck check = search.check(tested, compare, seededBug, specOnly, depth);
         // The cluster is null if the search runs in this JVM.
         try (@Nullable SearchCluster cluster = engine.connect(checkpoint)) {
             return check.run(

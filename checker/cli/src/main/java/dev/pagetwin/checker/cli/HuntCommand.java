@@ -47,8 +47,8 @@ import picocli.CommandLine.Parameters;
  * sequence of steps that exposes the bug. It then shrinks the counterexample to as few steps as it can. A bug that is
  * found counts as a passed test.
  *
- * <p>With {@code --bless}, the results also replace (<em>bless</em>) the counterexamples in the repository; see
- * {@link CounterexampleUpdater}.
+ * <p>The repository has a counterexample file for each bug. With {@code --bless}, {@link CounterexampleUpdater} updates
+ * these files from the results.
  */
 @CommandLine.Command(
         name = "hunt",
@@ -112,7 +112,7 @@ final class HuntCommand extends Command {
     public Integer call() {
         stopGracefullyOnSignal();
         // These two options come with the Reports mixin, but make no sense for this command, so refuse them.
-        rejectOptions("with hunt", "--baseline", "--bisect");
+        rejectOptions(/* mode= */ "with hunt", "--baseline", "--bisect");
         List<SeededBug> bugs = selectedBugs();
         // reports.run calls the lambda with a progress display, writes the reports, and returns the exit code.
         return reports.run(
@@ -133,7 +133,6 @@ final class HuntCommand extends Command {
         for (SeededBug bug : bugs) {
             String label = (rows.size() + 1) + " of " + bugs.size() + ", " + bug.id();
             HuntReport.Row row = huntBug(bug, label, updater, reporter);
-            // caught() is the result of the search, whether or not it has found the bug.
             boolean wasFound = row.search().counterexample() != null;
             if (!wasFound && stop().shouldStop()) {
                 // This search was cut short, so the bug gets no row and counts as unsearched.
@@ -162,7 +161,7 @@ final class HuntCommand extends Command {
     /** The bugs that the command line selects. */
     private List<SeededBug> selectedBugs() {
         boolean hasNames = !names.isEmpty();
-        // The user must give either --all or names, but not both.
+        // Exactly one of --all and a list of names must be given.
         if (allBugs == hasNames) {
             throw new BadInput("hunt: expected the names of bugs, or --all; see pagetwin list bugs");
         }
@@ -171,7 +170,7 @@ final class HuntCommand extends Command {
         }
         List<SeededBug> bugs = new ArrayList<>();
         for (String name : names.stream().distinct().toList()) {
-            bugs.add(Names.bug("hunt", name));
+            bugs.add(Names.bug(/* where= */ "hunt", name));
         }
         return bugs;
     }
@@ -188,13 +187,13 @@ final class HuntCommand extends Command {
         Compare comparison = compare == null ? bug.compare() : compare;
         SeededBugSearch search = new SeededBugSearch(seedOptions.seed(), stop());
         // Run random steps until the bug shows or the budget is used up, and shrink the failing run.
-        SeededBugSearch.SearchedBug detection = search.findAndShrink(
+        SeededBugSearch.SearchedBug searched = search.findAndShrink(
                 bug, comparison, budgetOptions.limit(DEFAULT_TIME_PER_BUG), progressOfBug(label, startNanos, reporter));
         long nanos = System.nanoTime() - startNanos;
-        totalSteps += detection.stepsSearched();
+        totalSteps += searched.stepsSearched();
         throughput.recordSample("all bugs", totalSteps);
-        Counterexample cex = detection.counterexample();
-        // Notes for the report, which say whether the counterexample was written and whether it was blessed.
+        Counterexample cex = searched.counterexample();
+        // Notes for the report, which say whether the counterexample was written, and what --bless has done with it.
         List<String> fileNotes = new ArrayList<>();
         if (cex != null) {
             Path file = writeCounterexample(bug, cex);
@@ -206,10 +205,11 @@ final class HuntCommand extends Command {
                 fileNotes.add(tryUpdateCommitted(updater, bug, cex));
             }
         } else if (!stop().shouldStop()) {
-            String reason = "not found in " + detection.stepsSearched() + " random steps in " + bug.preset();
+            // The preset is the named configuration of the model in which the search has run.
+            String reason = "not found in " + searched.stepsSearched() + " random steps in " + bug.preset();
             tests.add(resultOfMissedBug(bug.id(), reason));
         }
-        return new HuntReport.Row(detection, String.join("; ", fileNotes), nanos);
+        return new HuntReport.Row(searched, String.join("; ", fileNotes), nanos);
     }
 
     /** Writes to the directory of {@code --out}, or else of {@code --html}. Returns null if no file was written. */
@@ -236,16 +236,16 @@ final class HuntCommand extends Command {
         if (file == null) {
             return test;
         }
-        String replay = ReplayCommands.forCexFile(
+        String replayCommand = ReplayCommands.forCexFile(
                 cex, bug.design(), file.toAbsolutePath().normalize().toString());
-        // The HTML page needs a replay that records every state, so it is built only on demand.
+        // To build the HTML page, the steps must run again with every state recorded. So it is built only on demand.
         return test.withCounterexample(file)
                 .withLocation(Locations.of(cex, file.toString()))
-                .withHtml(() -> CexPage.ofFailure(cex, RecordedRun.of(cex, bug.design()), bug.design(), replay)
+                .withHtml(() -> CexPage.ofFailure(cex, RecordedRun.of(cex, bug.design()), bug.design(), replayCommand)
                         .html());
     }
 
-    /** Updates the bug's committed counterexample, and returns a status for the report. */
+    /** Updates the bug's counterexample file in the repository, and returns a status for the report. */
     private String tryUpdateCommitted(CounterexampleUpdater updater, SeededBug bug, Counterexample cex) {
         // UNFINISHED means that shrinking has stopped early. After Ctrl-C, such a counterexample may be far longer than
         // necessary, and must not be committed.
@@ -261,8 +261,8 @@ final class HuntCommand extends Command {
     }
 
     /**
-     * Returns the progress listener for one bug's search. It shows the used share of the step budget, or the used share
-     * of the time budget if the steps are unlimited.
+     * Returns the progress listener for one bug's search. It shows how many of the allowed steps have been taken. If
+     * the steps are unlimited, it shows how much of the allowed time has passed.
      */
     private Progress progressOfBug(String label, long startNanos, Progress reporter) {
         long budgetNanos = budgetOptions.time(DEFAULT_TIME_PER_BUG).toNanos();

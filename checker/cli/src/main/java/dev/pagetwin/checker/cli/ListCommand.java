@@ -5,6 +5,7 @@ import dev.pagetwin.checker.cli.options.Names;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.design.PresetSelection;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.Iterator;
 import java.util.List;
@@ -12,7 +13,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin list}: chooses one of the lists of {@link ModelCatalogs} or {@link PresetLists}, and prints it. */
+/**
+ * {@code pagetwin list}: prints one of six lists, which the help text below describes. {@link ModelCatalogs} and
+ * {@link PresetLists} build the lists, each as a {@link Catalog} that can be printed as text or as JSON.
+ */
 @CommandLine.Command(
         name = "list",
         header = "List designs, presets, seeded bugs, operations and more.",
@@ -53,20 +57,23 @@ final class ListCommand extends Command {
     /** @throws BadInput if the list is unknown, or an option or word does not apply to it */
     @Override
     public Integer call() {
-        if (!List.of("ops", "features", "presets").contains(list) && !word.isEmpty()) {
+        boolean takesWord = List.of("ops", "features", "presets").contains(list);
+        if (!takesWord && !word.isEmpty()) {
             throw new BadInput(word + ": has no effect with list " + list);
         }
         if (!list.equals("ops")) {
-            rejectOptions("with list " + list, "--preset");
+            rejectOptions(/* mode= */ "with list " + list, "--preset");
         }
         Catalog catalog = switch (list) {
             case "designs" -> ModelCatalogs.designs();
             case "features" -> PresetLists.features(word);
             case "presets" -> presetCatalog();
             case "bugs" -> ModelCatalogs.bugs();
-            case "ops" ->
-                ModelCatalogs.ops(
-                        PresetSelection.presetNamed("--preset", preset).bounds(), word);
+            case "ops" -> {
+                Bounds modelSize =
+                        PresetSelection.presetNamed("--preset", preset).bounds();
+                yield ModelCatalogs.ops(modelSize, word);
+            }
             case "invariants" -> ModelCatalogs.invariants();
             default ->
                 throw new BadInput("list: found '" + list + "', expected one of " + String.join(", ", new Lists()));
@@ -75,7 +82,11 @@ final class ListCommand extends Command {
         return ExitCode.PASS;
     }
 
-    /** Lists the families of presets, or in full the family or the single preset that the word names. */
+    /**
+     * The list for {@code list presets [WORD]}. Presets are grouped into named families, such as {@code tiny}. Without
+     * a word, this is an overview of the families. If the word names a family or a preset, its presets are shown in
+     * full.
+     */
     private Catalog presetCatalog() {
         if (word.isEmpty()) {
             return PresetLists.families();

@@ -31,13 +31,13 @@ public final class Main {
 
     /** Runs a command and ends the program with its exit code. */
     public static void main(String[] args) {
-
         PrintWriter err = writer(new FileOutputStream(FileDescriptor.err));
         Interrupt interrupt = new Interrupt(err);
         interrupt.installSignalHandlers();
-        CheckedOutput results = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
-        int code = run(writer(results), err, interrupt, args);
-        String writeError = results.writeError();
+        // A PrintWriter hides I/O errors, such as a full disk. CheckedOutput remembers them.
+        CheckedOutput stdout = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
+        int code = run(writer(stdout), err, interrupt, args);
+        String writeError = stdout.writeError();
         if (writeError != null) {
             err.println("pagetwin: " + writeError);
             err.flush();
@@ -53,11 +53,12 @@ public final class Main {
 
     /** Runs the command that the arguments name, and returns its exit code. Unlike {@link #main}, it does not exit. */
     static int run(PrintWriter out, PrintWriter err, Interrupt interrupt, String... args) {
+        // The top-level command, which holds the global options, and collects errors in writing files.
         Pagetwin root = new Pagetwin(interrupt);
         CommandLine parser =
                 configure(Commands.parser(root, args), root).setOut(out).setErr(err);
         try {
-            // Null unless the command line has the syntax of an older version, or needs a part that this jar lacks.
+            // Reject the syntax of an older version, and "pagetwin linux" if this jar was built without it.
             String spellingError = OldSpellings.findError(
                     List.of(args), parser.getSubcommands().keySet());
             if (spellingError != null) {
@@ -67,8 +68,8 @@ public final class Main {
             int code = parser.execute(args);
             List<String> writeErrors = root.writeErrors();
             writeErrors.stream().distinct().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
-            // If a file could not be written, the exit code is BAD_INPUT, whatever the verdict was. Only the code that
-            // tells git bisect to skip this commit is kept.
+            // If a file could not be written, the exit code is BAD_INPUT, even if the tests have passed. The exception
+            // is BISECT_SKIP, which tells git bisect to skip this commit.
             boolean hasWriteErrors = !writeErrors.isEmpty();
             return hasWriteErrors && code != ExitCode.BISECT_SKIP ? ExitCode.BAD_INPUT : code;
         } catch (Throwable e) {
@@ -82,7 +83,7 @@ public final class Main {
 
     private static CommandLine configure(CommandLine parser, Pagetwin root) {
         parser.setColorScheme(Help.defaultColorScheme(Terminal.usesColours() ? Help.Ansi.ON : Help.Ansi.OFF));
-        // If this jar lacks the "pagetwin linux" commands, the footer of the help says how to get to them.
+        // SECOND_PROGRAM is the subcommand "linux". If this jar lacks it, the help still mentions it in a footer.
         if (!parser.getSubcommands().containsKey(OldSpellings.SECOND_PROGRAM)) {
             parser.getCommandSpec().usageMessage().footer("", OldSpellings.SECOND_PROGRAM_FOOTER);
         }
@@ -101,7 +102,7 @@ public final class Main {
         return ExitCode.BAD_INPUT;
     }
 
-    /** Words picocli's error like our other messages: what was found, and what was expected. */
+    /** Rephrases picocli's error in the style of our other messages: what was found, and what was expected. */
     private static String usageError(ParameterException e) {
         if (e instanceof UnmatchedArgumentException unmatched
                 && !unmatched.getUnmatched().isEmpty()) {
@@ -127,6 +128,7 @@ public final class Main {
             error.lines().forEach(err::println);
             return ExitCode.BAD_INPUT;
         }
+        // Unsupported: the input may be valid, but it exceeds a limit of pagetwin.
         if (e instanceof Unsupported) {
             String.valueOf(e.getMessage()).lines().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
             return ExitCode.INCONCLUSIVE;

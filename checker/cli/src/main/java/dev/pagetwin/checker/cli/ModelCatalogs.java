@@ -20,7 +20,10 @@ import java.util.Map;
 /**
  * Builds the lists that {@code pagetwin list} prints: designs, presets, seeded bugs, invariants and operations. A
  * design is an implementation that can be tested, a preset is a named size of the model, and a seeded bug is a
- * deliberate mistake that the checker must catch. The components of the records named {@code ...Json} are JSON keys.
+ * deliberate mistake that the checker must catch.
+ *
+ * <p>Each list is built by {@link Catalog#ofItems} from the items and two functions. The first function gives an item's
+ * lines of text. The second gives a record for {@code --json}, whose components become the JSON keys.
  */
 final class ModelCatalogs {
     private ModelCatalogs() {}
@@ -54,8 +57,8 @@ final class ModelCatalogs {
     }
 
     /**
-     * Describes a seeded bug: its id as the heading, then the mistake, its impact, the property that it breaks, the
-     * preset in which it shows, and its origin.
+     * Describes a seeded bug: its id as the heading, then the mistake, its impact, the invariant that it breaks, the
+     * preset in which it is found, and its origin (such as a Linux commit).
      */
     private static List<String> describeBug(SeededBug bug) {
         // shortest() is the length of the shortest counterexample, or 0 if the bug has none.
@@ -95,7 +98,8 @@ final class ModelCatalogs {
     /**
      * A seeded bug in JSON.
      *
-     * @param breaks the property that the bug violates
+     * @param sentence a description of the mistake
+     * @param breaks the invariant that the bug violates
      * @param shortest the number of steps in its shortest counterexample, or 0 if it has none
      */
     private record BugJson(
@@ -130,6 +134,7 @@ final class ModelCatalogs {
     private record OperationJson(String name, String meaning, String by, long inAll, Map<String, Integer> arguments) {
         static OperationJson of(OpKind kind, Bounds bounds) {
             Map<String, Integer> arguments = new LinkedHashMap<>();
+            // The domain of an argument is the list of its possible values.
             kind.args()
                     .forEach(arg -> arguments.put(arg.name(), arg.domain(bounds).size()));
             return new OperationJson(

@@ -28,17 +28,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The command line parser (picocli) no longer knows the old options, so this class splits the command line itself.
  *
- * <p>Two kinds of input file matter here. A <em>step file</em> ({@code .steps}) lists steps of the Java model. A
- * <em>litmus test</em> ({@code .litmus}) is a short program of system calls for a real kernel.
+ * <p>Three kinds of input file matter here. A <em>step file</em> ({@code .steps}) lists steps of the Java model. A
+ * <em>litmus test</em> ({@code .litmus}) is a short program of system calls for a real kernel. A counterexample
+ * ({@code .cex}) records a failure of either the model or a real kernel.
  */
 final class OldSpellings {
     /** The first word of the second program's commands. */
     static final String SECOND_PROGRAM = "linux";
 
     /**
-     * The footer of the help if the jar lacks the second program. In a checkout of the repository,
-     * {@code pagetwin linux --help} works even then, because the launcher script builds the second program on first
-     * use.
+     * The footer of the help if the jar lacks the second program. The advice is useful in a checkout of the repository,
+     * where the launcher script builds the second program on first use.
      */
     static final String SECOND_PROGRAM_FOOTER = "To test Linux's own code, see pagetwin linux --help.";
 
@@ -48,7 +48,8 @@ final class OldSpellings {
     private static final Set<String> MOVED_LISTS = Set.of("calls", "states", "promises", "kernels", "builds");
 
     /**
-     * The commands that both programs have. With one of the {@link #MOVED_OPTIONS}, the user means the second program.
+     * The commands that both programs have. If such a command has one of the {@link #MOVED_OPTIONS} or
+     * {@link #MOVED_FILES}, it belongs to the second program.
      */
     private static final Set<String> COMMANDS_OF_BOTH_PROGRAMS =
             Set.of("check", "explore", "replay", "shrink", "show", "list");
@@ -128,7 +129,7 @@ final class OldSpellings {
         if (line.commandOrHelpTopic().equals(SECOND_PROGRAM) && !commands.contains(SECOND_PROGRAM)) {
             return "linux: this build lacks the second program; it needs a checkout with checker/linux, or the release archive";
         }
-        // The two kinds of file now go to different programs, so no single command can be suggested.
+        // Step files and litmus tests now go to different programs. For a mix, no single command can be suggested.
         if (Set.of("run", "replay").contains(line.command)
                 && line.hasFile(StepFile.EXTENSION)
                 && line.hasFile(".litmus")) {
@@ -184,7 +185,7 @@ final class OldSpellings {
     /** The one or two words by which the command is called today. */
     private List<String> currentCommand() {
         if (command.equals("run") && hasFile(StepFile.EXTENSION)) {
-            // "run a.steps" is now "replay a.steps". A moved option shows that the user wants a real kernel.
+            // "run a.steps" is now "replay a.steps", or "linux replay a.steps" if an option needs the second program.
             return hasMovedOption() ? List.of(SECOND_PROGRAM, "replay") : List.of("replay");
         }
         if (command.equals("replay") && hasFile(".litmus")) {
@@ -205,7 +206,7 @@ final class OldSpellings {
         if (command.equals("show") && hasFile(".litmus")) {
             return true;
         }
-        if (Set.of("replay", "shrink", "show").contains(command) && hasOnlyCounterexampleOfKernel()) {
+        if (Set.of("replay", "shrink", "show").contains(command) && isSoleInputKernelCounterexample()) {
             return true;
         }
         return COMMANDS_OF_BOTH_PROGRAMS.contains(command)
@@ -213,16 +214,16 @@ final class OldSpellings {
     }
 
     /**
-     * Whether there is exactly one input, and it is a kernel's counterexample, which has system calls in place of model
-     * steps. With several inputs, the command line is still valid, since {@code replay} just skips a kernel's
-     * counterexample. Only a regular file is inspected, since reading a pipe would consume it.
+     * Whether there is exactly one input file, and it is a counterexample of a real kernel. Several input files are no
+     * error, since the first program's {@code replay} just skips the kernel's counterexamples among them.
      */
-    private boolean hasOnlyCounterexampleOfKernel() {
+    private boolean isSoleInputKernelCounterexample() {
         if (operands.size() != 1) {
             return false;
         }
         try {
             Path file = CexFiles.resolveArgument(Path.of(operands.get(0)));
+            // Inspect only a regular file, since reading a pipe would consume it.
             return Files.isRegularFile(file) && CexFiles.readUnparsed(file).hasSystemCalls();
         } catch (BadInput | InvalidPathException e) {
             // The command itself will report the bad file when it runs.
@@ -256,6 +257,7 @@ final class OldSpellings {
             return currentArgument(optionAndValue[0]) + "=" + currentArgument(optionAndValue[1]);
         }
         if (isMovedFile(argument)) {
+            // For example, checker/example/a.litmus becomes checker/linux/example/a.litmus.
             return "checker/linux/" + argument.replaceFirst("^checker/", "");
         }
         return argument.equals("--linux") ? "--tree" : argument;

@@ -6,7 +6,11 @@ import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.policy.WorkloadSize;
 import picocli.CommandLine.Option;
 
-/** The options for comparing tag storage allocation policies. */
+/**
+ * The options of {@code pagetwin review tag-storage --policies}. Tag storage is the RAM that holds the memory tags of
+ * the other pages (the data pages). It is reserved in blocks of one or more pages. A policy decides how the kernel
+ * allocates pages and their tag storage. The command compares the policies by simulating the same workloads under each.
+ */
 final class PolicyOptions {
     @Option(
             names = "--policies",
@@ -36,6 +40,7 @@ final class PolicyOptions {
             description = "With --policies, tag storage pages per block, 1 to 4. Default: 1.")
     private int block = WorkloadSize.DEFAULT.pagesPerBlock();
 
+    /** In each tick, a process takes one random action. */
     @Option(
             names = "--ticks",
             paramLabel = "N",
@@ -50,18 +55,26 @@ final class PolicyOptions {
             description = "With --policies, the random seed. Default: 0.")
     private long seed;
 
-    /** Whether {@code --policies} was given. Throws {@link BadInput} if it was, but the review is not tag-storage. */
+    /**
+     * Whether {@code --policies} was given.
+     *
+     * @param review the name of the patch series that the user wants reviewed
+     * @throws BadInput if {@code --policies} was given, but the series is not {@code tag-storage}
+     */
     boolean isRequestedFor(String review) {
-        if (policies && !review.equals(BlockReservation.NAME)) {
+        boolean isTagStorage = review.equals(BlockReservation.NAME);
+        if (policies && !isTagStorage) {
             throw new BadInput("--policies: is only for review " + BlockReservation.NAME);
         }
         return policies;
     }
 
+    /** The size of the simulation. Throws {@link BadInput} if an option is out of range. */
     WorkloadSize size() {
         try {
             return new WorkloadSize(pages, ratio, block, ticks);
         } catch (IllegalArgumentException e) {
+            // The message begins with the option's name, as in "pages=5 is not 32 to 768".
             throw new BadInput("review: --" + e.getMessage());
         }
     }

@@ -10,8 +10,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A preset, which is a named size of the model, as {@code pagetwin list --json} prints it.
+ * The JSON form of a preset, for {@code pagetwin list presets --json}. A preset is a named configuration of the model:
+ * its size, and the operations that may run.
  *
+ * @param theme a one-line description
+ * @param bounds the sizes of the model, such as the number of processes
+ * @param profile the settings of the modelled kernel
  * @param frozen the operations that the preset disables
  */
 record PresetEntryJson(
@@ -25,21 +29,16 @@ record PresetEntryJson(
                 disabledOperations(preset));
     }
 
-    /**
-     * The sizes of the model, by their JSON keys. {@code mms} counts processes, {@code vas} the virtual pages of a
-     * process, {@code pages} page frames, {@code slots} swap slots, and {@code granules} the tagged units of a page.
-     * {@code tags} and {@code data} count the different values of a memory tag and of a page's contents. The size of an
-     * optional feature is left out if the feature is unused.
-     */
+    /** The sizes of the model, by their JSON keys. The last three are left out if the preset does not use them. */
     private static Map<String, Integer> boundsByName(Bounds bounds) {
         Map<String, Integer> numbers = new LinkedHashMap<>();
-        numbers.put("mms", bounds.mms());
-        numbers.put("vas", bounds.vas());
-        numbers.put("pages", bounds.pages());
-        numbers.put("slots", bounds.slots());
-        numbers.put("granules", bounds.granules());
-        numbers.put("tags", bounds.tags());
-        numbers.put("data", bounds.data());
+        numbers.put("mms", bounds.mms()); // processes
+        numbers.put("vas", bounds.vas()); // virtual pages of a process
+        numbers.put("pages", bounds.pages()); // page frames
+        numbers.put("slots", bounds.slots()); // swap slots
+        numbers.put("granules", bounds.granules()); // parts of a page that each have their own memory tag
+        numbers.put("tags", bounds.tags()); // different values of a memory tag
+        numbers.put("data", bounds.data()); // different values of a page's contents
         // The number of swap devices.
         if (bounds.devices() > 1) {
             numbers.put("devices", bounds.devices());
@@ -68,7 +67,7 @@ record PresetEntryJson(
         return settings;
     }
 
-    /** The operations that the preset disables, sorted. {@code Preset} and the JSON output call them frozen. */
+    /** The operations that the preset disables, sorted. */
     static List<String> disabledOperations(Preset preset) {
         return preset.frozen().stream().sorted().toList();
     }

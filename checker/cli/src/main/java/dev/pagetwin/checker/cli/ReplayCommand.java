@@ -21,8 +21,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code pagetwin replay}: runs the steps of counterexamples and of hand-written step files as tests. This class checks
- * the options, and leaves the runs to {@link FileCheck}.
+ * {@code pagetwin replay}: runs files of steps as tests. A file is either a counterexample ({@code .cex}), which
+ * pagetwin has saved after a failure, or a step file ({@code .steps}), which a user has written by hand. This class
+ * checks the options, and leaves the runs to {@link FileCheck}.
+ *
+ * <p>The steps run on the specification and on a <em>design</em>, which is the implementation under test. The
+ * <em>reference</em> is pagetwin's own design. A <em>seeded bug</em> is a bug that is kept on purpose, to test
+ * pagetwin.
  */
 @CommandLine.Command(
         name = "replay",
@@ -57,7 +62,7 @@ final class ReplayCommand extends Command {
     @Mixin
     private Reports reports = new Reports();
 
-    /** Set by {@link #call} from the inputs, and read by {@link #listsEveryTest} when the report is printed. */
+    /** Whether the inputs call for a report that also lists the files that pass. Set by {@link #call}. */
     private boolean listsEveryFile;
 
     /** @throws BadInput if the options conflict, the design cannot be loaded, or the only file cannot be run */
@@ -67,9 +72,13 @@ final class ReplayCommand extends Command {
         if (inputs.size() == 1) {
             rejectMissing(inputs.get(0));
         }
-        // Step files are always listed, since the user runs them to see the result of each step.
+        // Step files are listed even if they pass, since the user runs them to see the result of each step.
         listsEveryFile = inputs.size() == 1 || inputs.stream().allMatch(StepFileRunner::isStepFile);
+        // Loading a user's design calls its methods thousands of times. Replay the files once before that, so that a
+        // debugger's breakpoint in the design is first hit by the steps of interest.
         designs.rehearse(inputs);
+        // reports.run calls the lambda, writes the reports, and returns the exit code. A replay does not search, so
+        // the budget, seed and threads are placeholders.
         return reports.run(
                 this,
                 Budget.DEFAULT,
@@ -77,14 +86,15 @@ final class ReplayCommand extends Command {
                 /* threads= */ null,
                 out,
                 context -> {
+                    // Null if the user has given no --design.
                     Design design = designs.loadIfSelected();
                     return new FileCheck(design, comparison.of(design), context).run(inputs);
                 });
     }
 
     /**
-     * Rejects a missing file before the run starts, which makes git bisect stop at a mistyped name. The same error
-     * during the run would make it skip every commit.
+     * Rejects a missing file early, so that a mistyped name aborts {@code git bisect run}. Under {@code --bisect}, an
+     * error inside {@code reports.run} only means "skip this commit", so git would go on and skip every commit.
      */
     private static void rejectMissing(Path file) {
         if (!file.toString().equals("-") && Files.notExists(file)) {
@@ -94,7 +104,7 @@ final class ReplayCommand extends Command {
 
     @Override
     protected boolean listsEveryTest() {
-        // With --quiet, the listing has only the failures.
+        // --quiet also needs the list of tests, but prints only the failures from it.
         return listsEveryFile || verbose || root().quiet();
     }
 }

@@ -37,19 +37,18 @@ import picocli.CommandLine.Parameters;
 /**
  * {@code pagetwin review}: answers the questions that reviewers asked about a Linux patch series, using a model of that
  * series. A question asks whether something can go wrong. The answer is either a counterexample, which is a run in
- * which it does go wrong, or a search that has found no such run. Each answer is printed as soon as it is known. A
- * <em>design</em> is a Java implementation of the series, of a fix for it, or of an alternative. A <em>preset</em> is a
- * named size of the model. <em>Tag storage</em> is the memory that holds arm64's memory tags (MTE); it is reserved in
- * blocks.
+ * which it does go wrong, or a search that has found no such run. Each answer is printed as soon as it is known.
  *
  * <p>The command has three modes:
  * <ul>
- *   <li>Most series have a {@link Review}, which lists the questions and the designs. Each question is asked about the
- *       series and about its fixes.
- *   <li>{@code review tag-storage} checks whether that series reserves the blocks of tag storage that a page needs. It
- *       also searches a race of mprotect with migration.
- *   <li>{@code review tag-storage --policies} compares policies for allocating pages and their tag storage, by
- *       simulating each policy on the same workloads.
+ *   <li>{@link #reviewSeries}: most series have a {@link Review}, which lists the questions and the <em>designs</em>. A
+ *       design is a Java implementation of the series as posted, of a fix that a reviewer proposed, or of an
+ *       alternative that is expected to have no bugs.
+ *   <li>{@link #reviewTagStorage}: the series {@code tag-storage} lends out the RAM that holds arm64's memory tags.
+ *       When a page gets tags, the series must reserve the blocks of that RAM that the page needs. This mode checks
+ *       that it reserves the right blocks, and searches a race of mprotect with migration.
+ *   <li>{@link #comparePolicies}: {@code review tag-storage --policies} compares policies for allocating pages and
+ *       their tag storage, by simulating each policy on the same workloads.
  * </ul>
  */
 @CommandLine.Command(
@@ -90,7 +89,7 @@ final class ReviewCommand extends Command {
     public Integer call() {
         boolean comparesPolicies = policies.isRequestedFor(seriesName);
         if (!comparesPolicies) {
-            rejectOptions("without --policies", "--pages", "--ratio", "--block", "--ticks", "--seed");
+            rejectOptions(/* mode= */ "without --policies", "--pages", "--ratio", "--block", "--ticks", "--seed");
         }
         boolean isTagStorage = seriesName.equals(BlockReservation.NAME);
         return isTagStorage ? reviewTagStorage() : reviewSeries();
@@ -117,9 +116,9 @@ final class ReviewCommand extends Command {
 
     /** Runs {@code review tag-storage}, and returns the exit code. */
     private int reviewTagStorage() {
-        rejectOptions("with " + seriesName + ", which has no other designs to leave out", "--posted");
+        rejectOptions(/* mode= */ "with " + seriesName + ", which has no other designs to leave out", "--posted");
         if (policies.isRequestedFor(seriesName)) {
-            rejectOptions("with --policies", "--out");
+            rejectOptions(/* mode= */ "with --policies", "--out");
             return comparePolicies();
         }
         if (out != null) {
@@ -129,13 +128,13 @@ final class ReviewCommand extends Command {
         List<BlockReservation.Question> questions = BlockReservation.questions();
         // The table that compares the tag blocks that are needed with the blocks that are reserved.
         List<BlockReservation.Row> grid = BlockReservation.grid();
-        // The first part of the report needs no search, so it is printed from a report without race results.
+        // The first part is about these blocks, and needs no search. To print it at once, build a provisional report.
         TagStorageReport report =
                 new TagStorageReport(questions, grid, /* race= */ List.of(), /* interrupted= */ false);
         try (ProgressReporter reporter = progressReporter("review")) {
             printPart(report.reservationLines(colours()), reporter);
-            // The second part: mprotect tags a page while it migrates to a frame without tag storage. Each way to
-            // handle that race is searched.
+            // The second part is about a race: mprotect enables tags on a page while the page migrates to a frame
+            // without tag storage. There are several ways to handle this race, and each gets its own search.
             List<CopyRace> race = CopyRace.checkAllHandlings(newAnswers(reporter));
             race.forEach(row -> writeCounterexample(row.answer()));
             report = new TagStorageReport(questions, grid, race, /* interrupted= */ stop().shouldStop());
@@ -147,7 +146,7 @@ final class ReviewCommand extends Command {
     /** Runs {@code review tag-storage --policies}, and returns the exit code. */
     private int comparePolicies() {
         stopGracefullyOnSignal();
-        // The introduction is printed from a report that has no results yet.
+        // To print the introduction at once, build a provisional report without results.
         PoliciesReport report = new PoliciesReport(new PolicyComparison(policies.size(), policies.seed(), List.of()));
         try (ProgressReporter reporter = progressReporter("review")) {
             printPart(report.introduction(), reporter);
@@ -190,19 +189,19 @@ final class ReviewCommand extends Command {
     }
 
     /**
-     * Answers the questions in three rounds. The series as posted comes first, since the user most wants to see it.
-     * Each fix that reviewers proposed follows. The alternative designs are checked last.
+     * Checks and prints the designs in this order: the series as posted, each fix that reviewers proposed, and each
+     * alternative design.
      */
     private ReviewReport answerAndPrint(Review review, ProgressReporter reporter) {
         ReviewAnswerer answers = newAnswers(reporter);
         printPart(List.of(colours().strong(review.postedSeries().name() + ", as posted:")), reporter);
-        // The lambda is called for each concern that a reviewer has raised, as soon as its answer is known.
+        // The lambda is called for each question (a "concern"), as soon as its answer is known.
         List<Answer> seriesAnswers = answers.answerAll(review, review.postedSeries(), (concern, answer) -> {
             writeCounterexample(answer);
             printAnswer(concern.question(), answer, reporter);
         });
-        // Some questions are answered with the series' known bugs fixed, and not with the series as posted. Print a
-        // footnote that says which.
+        // A search stops at the first bug. So some questions are answered on a copy of the series in which the known
+        // bugs are fixed. Print a footnote that says which.
         List<String> footnote = ReviewReport.fixedSeriesFootnote(review, /* pass= */ "PASS");
         printUnlessInterrupted(footnote, reporter);
         List<List<Answer>> proposals = new ArrayList<>();
@@ -212,7 +211,8 @@ final class ReviewCommand extends Command {
             proposals.add(answers.answerAll(
                     review, design, (concern, answer) -> printAnswer(concern.question(), answer, reporter)));
         }
-        // An alternative is not asked the questions one by one. It is checked in each preset that a question uses.
+        // An alternative is not asked the questions one by one. Each question belongs to a preset (a named size of the
+        // model), and the alternative is searched for any failure in each of these presets.
         List<List<Answer>> alternatives = new ArrayList<>();
         for (Design design : review.alternatives()) {
             printUnlessInterrupted(
@@ -238,7 +238,10 @@ final class ReviewCommand extends Command {
         }
     }
 
-    /** Creates the object that answers questions: from a committed counterexample, or else by {@link #explore}. */
+    /**
+     * Creates the object that answers questions. It uses a counterexample from the repository, or else calls
+     * {@link #explore}.
+     */
     private ReviewAnswerer newAnswers(ProgressReporter reporter) {
         return new ReviewAnswerer(question -> explore(question, reporter), stop());
     }

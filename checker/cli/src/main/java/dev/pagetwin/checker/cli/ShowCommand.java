@@ -13,7 +13,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin show}. */
+/**
+ * {@code pagetwin show}: displays a counterexample, or a step file (steps that a user has written by hand). To do so,
+ * it runs the steps on the specification and on a <em>design</em>, which is the implementation under test. This class
+ * checks the options, and leaves the output to {@link StepShow}.
+ */
 @CommandLine.Command(
         name = "show",
         header = "Print or convert a counterexample, or step through it.",
@@ -41,25 +45,29 @@ final class ShowCommand extends Command {
     @Mixin
     private DesignOptions designs = new DesignOptions();
 
+    /** How strictly the design is compared with the specification. */
     @Mixin
     private CompareOptions comparison = new CompareOptions();
 
     /** @throws BadInput if the file is unreadable or malformed, or an output is not writable */
     @Override
     public Integer call() {
+        // In both branches, the selected design is null if the user has given no --design.
         if (outputs.serves()) {
+            // --serve: run a web server on which the user steps through the file.
             return outputs.serve(
                     this,
                     designs.loadIfSelected(),
                     selected -> ServedModel.openFile(file, selected, comparison.of(selected)));
         }
-        Path given = ShowOptions.required(file);
-        CexFiles.Input input = CexFiles.readUnparsed(given);
-        StepShow steps = outputs.of(this);
-        if (!steps.usesDesign(input)) {
-            rejectOptions("with --json or --quiet, which do not run the steps", "--design", "--classpath", "--strict");
+        Path requiredFile = ShowOptions.required(file);
+        CexFiles.Input input = CexFiles.readUnparsed(requiredFile);
+        StepShow printer = outputs.of(this);
+        if (!printer.usesDesign(input)) {
+            String mode = "with --json or --quiet, which do not run the steps";
+            rejectOptions(mode, "--design", "--classpath", "--strict");
         }
         Design selected = designs.loadIfSelected();
-        return steps.show(given, input, selected, comparison.of(selected));
+        return printer.show(requiredFile, input, selected, comparison.of(selected));
     }
 }

@@ -9,7 +9,10 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/** The outputs of {@code show}, in both programs. */
+/**
+ * The options that choose how {@code pagetwin show} and {@code pagetwin linux show} display a counterexample: as text
+ * (the default), as JSON, in a file, or interactively in a browser.
+ */
 public final class ShowOptions {
     @Option(
             names = "--serve",
@@ -20,13 +23,18 @@ public final class ShowOptions {
     @Option(names = "--html", paramLabel = "OUT", description = "Write a self-contained HTML report.")
     private @Nullable Path html;
 
+    /** The Informal Trace Format (ITF) is the JSON format of the model checkers Apalache and Quint. */
     @Option(names = "--itf", paramLabel = "OUT", description = "Write the run in the Informal Trace Format.")
     private @Nullable Path itf;
 
     @Option(names = "--json", description = "Print the counterexample as JSON.")
     private boolean json;
 
-    /** @throws BadInput if the command has no file, which only {@code --serve} can do without */
+    /**
+     * Returns the command's FILE argument, which is required unless {@code --serve} is given.
+     *
+     * @throws BadInput if the argument is missing
+     */
     public static Path required(@Nullable Path file) {
         if (file == null) {
             throw new BadInput("show: needs a counterexample FILE, or --serve");
@@ -51,21 +59,25 @@ public final class ShowOptions {
         return html != null || itf != null;
     }
 
-    /** Returns the {@link StepShow} for these outputs. Throws {@link BadInput} if an output is not writable. */
+    /**
+     * Creates the object that prints or writes the output that these options ask for.
+     *
+     * @throws BadInput if an output file is not writable
+     */
     public StepShow of(Command command) {
         return new StepShow(command, html, itf, json);
     }
 
     /**
-     * Serves the live page until Ctrl-C, and returns the exit code.
+     * Implements {@code --serve}: runs a web server until Ctrl-C, and returns the exit code.
      *
-     * @param selected the design that the options name, or null
-     * @param servedModel gives the first page for that design
+     * @param selected the implementation that the user has chosen with {@code --design}, or null
+     * @param servedModel is called with {@code selected}, and returns the model and steps to show at first
      */
     public int serve(Command command, @Nullable Design selected, Function<@Nullable Design, ServedModel> servedModel) {
-        command.rejectOptions("with --serve", "--html", "--itf", "--json");
+        command.rejectOptions(/* mode= */ "with --serve", "--html", "--itf", "--json");
         if (selected == null) {
-            command.rejectOptions("without --design", "--strict");
+            command.rejectOptions(/* mode= */ "without --design", "--strict");
         }
         return StepShow.serve(command, servedModel.apply(selected));
     }

@@ -20,8 +20,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code pagetwin spec}: writes the specification as a static web site ({@link SpecSite}). For maintainers,
- * {@code --update} and {@code --search} instead regenerate files of the checkout.
+ * {@code pagetwin spec DIR}: writes the specification as a static web site ({@link SpecSite}). The site has state
+ * diagrams. Each <em>arrow</em> in them is a change of state, and comes with <em>traces</em>: the shortest sequences of
+ * steps that cause this change.
+ *
+ * <p>Two options are for maintainers, and regenerate files in the repository instead. {@code --update} redraws the
+ * state diagram in the manual. {@code --search} does so too, but first recomputes the arrows and their traces.
  */
 @CommandLine.Command(
         name = "spec",
@@ -30,10 +34,7 @@ import picocli.CommandLine.Parameters;
                 + "counterexample. The pages need no server or network.",
         footer = {"", "Example:", "  pagetwin spec site"})
 final class SpecCommand extends Command {
-    /**
-     * The path of a committed file. For each arrow (transition) of the state diagrams, the file holds the shortest runs
-     * that take this arrow.
-     */
+    /** The file that holds the arrows and their traces, relative to the root of the repository. */
     private static final String ARROWS =
             "checker/model/src/main/resources/dev/pagetwin/checker/model/report/diagram/" + ArrowTraces.FILE;
 
@@ -49,14 +50,14 @@ final class SpecCommand extends Command {
     private boolean search;
 
     /**
-     * @throws BadInput if the directory is missing, cannot be written or holds another site, or an update has no
-     *     checkout
+     * @throws BadInput if the arguments are wrong, the directory is not writable or holds another web site, or
+     *     {@code --update} or {@code --search} runs outside a checkout of the repository
      */
     @Override
     public Integer call() {
         Path site = directory;
         if (site != null) {
-            rejectOptions("with a directory", "--update", "--search");
+            rejectOptions(/* mode= */ "with a directory", "--update", "--search");
             writeSite(site);
         } else if (update || search) {
             updateCheckout(Path.of(System.getProperty("pagetwin.root", "")));
@@ -69,6 +70,7 @@ final class SpecCommand extends Command {
     private void writeSite(Path site) {
         Output.checkWritable(site);
         Path index = site.resolve(SpecSite.INDEX);
+        // Refuse to overwrite the index page of another web site.
         if (Files.isRegularFile(index) && !SpecSite.isIndex(read(index))) {
             throw new BadInput(index + ": exists, and was not written by pagetwin spec");
         }
@@ -88,7 +90,8 @@ final class SpecCommand extends Command {
         }
         ArrowTraces traces = search ? searchArrows(arrows) : ArrowTraces.readRecorded();
         Path page = checkout.resolve(SpecMarkdown.PAGE);
-        // The findings on real kernels come from the "pagetwin linux" part, which a build may lack.
+        // The diagram also shows what real kernels were seen to do. That data comes with "pagetwin linux" (the "second
+        // program"), which a build may lack.
         if (LinuxFindings.supplied().isEmpty()) {
             out().println(page + ": left as it is, since its diagram names what Linux was seen to do, "
                     + "and this build lacks the second program");
@@ -98,6 +101,7 @@ final class SpecCommand extends Command {
         reportWritten(page);
     }
 
+    /** Recomputes the arrows and their traces by searching the model's states, and writes them to the file. */
     private ArrowTraces searchArrows(Path file) {
         ArrowTraces traces;
         try (ProgressReporter progress = progressReporter("spec")) {

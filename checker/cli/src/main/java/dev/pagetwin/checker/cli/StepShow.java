@@ -41,13 +41,13 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Implements {@code show} for the two kinds of file that hold steps, the single operations of the modelled kernel: a
- * counterexample ({@code .cex}), which records a failure, and a hand-written step file ({@code .steps}), which may pass
+ * Displays a file of steps, for {@code pagetwin show} and {@code pagetwin linux show}. The file is either a
+ * counterexample ({@code .cex}), which records a failure, or a hand-written step file ({@code .steps}), which may pass
  * or fail.
  *
- * <p>It replays the steps on a design, and prints the run as text or JSON, or writes it as HTML or ITF (the Informal
- * Trace Format of Apalache and Quint). Both {@code pagetwin show} and {@code pagetwin linux show} use this class.
- * A <em>design</em> is the Java implementation under test, and the <em>reference</em> is pagetwin's own design.
+ * <p>The steps are replayed on the specification and on a <em>design</em>, which is the implementation under test. The
+ * <em>reference</em> is pagetwin's own design. The run is then printed as text or JSON, or written as HTML or ITF (the
+ * Informal Trace Format of the model checkers Apalache and Quint).
  */
 public final class StepShow {
     private final Command command;
@@ -83,9 +83,9 @@ public final class StepShow {
     }
 
     /**
-     * Whether the output depends on a design. It does not if a counterexample is only printed as JSON or as a single
-     * line, since both come straight from the file. In that case the command should reject the options that select a
-     * design.
+     * Whether the steps will be replayed on a design. They are not if a counterexample is only printed with
+     * {@code --json} or {@code --quiet}, since that output comes straight from the file. The caller should then reject
+     * {@code --design}.
      */
     public boolean usesDesign(CexFiles.Input input) {
         boolean printsFullText = !json && !command.root().quiet();
@@ -99,27 +99,28 @@ public final class StepShow {
      * @param file the argument that named the input
      * @param selected the design that the user chose. If null, a counterexample runs on the design that it names, and a
      *     step file on the reference
-     * @param compare how to compare the design with the specification in a step file; a counterexample has its own mode
+     * @param compare how strictly to compare the design with the specification. Used only for a step file, since a
+     *     counterexample records how it was compared
      * @throws BadInput if the input is malformed, a step is not possible, or an output does not suit the input
      */
     public int show(Path file, CexFiles.Input input, @Nullable Design selected, Compare compare) {
-        // The printed replay command must work in any directory, so the path of a file is made absolute. The argument
-        // may also be the name of one of pagetwin's seeded (deliberate) bugs, which is left as it is.
-        String name = (Files.exists(file) ? file.toAbsolutePath().normalize() : file).toString();
+        // The output includes a command that replays the file. That command must work in any directory, so make the
+        // path absolute. If no such file exists, the argument is the name of a bug or "-", and is left as it is.
+        String replayArgument = (Files.exists(file) ? file.toAbsolutePath().normalize() : file).toString();
         // Refuse a file that holds system calls for a real kernel.
         ServedModel.requireModelSteps(input);
         boolean isStepFile = StepFileRunner.isStepFile(input);
         if (isStepFile) {
-            showStepFile(input, name, selected == null ? Designs.reference() : selected, compare);
+            showStepFile(input, replayArgument, selected == null ? Designs.reference() : selected, compare);
         } else if (json && !writesFiles()) {
             command.printJson(CexJson.of(input.parseSteps().counterexample()));
         } else {
             CexFile cexFile = input.parseSteps();
-            // Refuse --strict, since a counterexample records its own mode of comparison.
-            command.rejectOptions("in show, since the file says how it was judged", "--strict");
+            // Refuse --strict, since a counterexample records how strictly it was compared.
+            command.rejectOptions(/* mode= */ "in show, since the file says how it was judged", "--strict");
             // Null if the user has chosen no design, and the file names a design that is not available.
             Design design = DesignTarget.designToRun(cexFile.counterexample(), selected);
-            showFailure(cexFile, design, ReplayCommands.forCexFile(cexFile.counterexample(), design, name));
+            showFailure(cexFile, design, ReplayCommands.forCexFile(cexFile.counterexample(), design, replayArgument));
         }
         return ExitCode.PASS;
     }
@@ -128,7 +129,7 @@ public final class StepShow {
      * Runs a step file, followed by the {@link Cleanup}, which reads every page back and frees everything. A failure in
      * either part is shown as a counterexample with all steps. No shorter counterexample is searched for.
      */
-    private void showStepFile(CexFiles.Input input, String name, Design design, Compare compare) {
+    private void showStepFile(CexFiles.Input input, String replayArgument, Design design, Compare compare) {
         // Run the file's steps on the specification and on the design.
         TakenSteps taken = TakenSteps.parseAndRun(input.name(), input.bytes(), design, compare);
         LiveRun run = taken.run();
@@ -139,11 +140,12 @@ public final class StepShow {
             Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(
                             design, compare, /* bug= */ null, bounds, run.replayFailure(design))
                     .withSource("hand-written steps");
-            showFailure(new CexFile(input.name(), "", cex), design, ReplayCommands.forStepsFile(cex, design, name));
+            String replayCommand = ReplayCommands.forStepsFile(cex, design, replayArgument);
+            showFailure(new CexFile(input.name(), /* text= */ "", cex), design, replayCommand);
             return;
         }
-        // A step file may state the result that it expects of a step. wrongResult describes the step that has returned
-        // something else, and is null if there is none.
+        // The design agrees with the specification. But a step file may also state the result that it expects of a
+        // step. wrongResult describes the step that has returned something else, and is null if there is no such step.
         String wrongResult = taken.lines().wrongResult();
         if (json) {
             throw new BadInput(
@@ -160,8 +162,8 @@ public final class StepShow {
         } else if (!command.root().quiet()) {
             command.print(taken.transcript().lines().toList());
         }
-        // The written files have the title already, but a wrong result must always be printed. # starts a comment in a
-        // step file.
+        // Print the title, unless it is in the written files and only says that all went well. The "#" makes the line a
+        // comment in the syntax of step files.
         if (wrongResult != null || !writesFiles()) {
             command.out().println("# " + title);
         }
@@ -182,7 +184,7 @@ public final class StepShow {
         List<Counterexample.Step> steps = Counterexample.stepsOf(run);
         writeIfRequested(
                 html,
-                () -> CexPage.ofPassing(title, "by-hand", steps, recording, design)
+                () -> CexPage.ofPassing(title, /* preset= */ "by-hand", steps, recording, design)
                         .html());
         writeIfRequested(itf, () -> Json.text(Itf.of(source, title, steps, recording)) + "\n");
     }
@@ -194,10 +196,10 @@ public final class StepShow {
      */
     private void showFailure(CexFile file, @Nullable Design design, String replayCommand) {
         Counterexample cex = file.counterexample();
-        // With --itf, reject a run that is too large to export. check throws unless the problem is null.
+        // With --itf, reject a run that is too large to export. sizeProblem is the error message, or null.
         String sizeProblem = itf == null ? null : ReplayCost.tooLargeToExport(cex);
         CexFiles.rejectIfProblem(file, sizeProblem);
-        // Without the design, only the specification is replayed, and the failure is taken from the file.
+        // Without the design, the states come from a replay on the reference, and the failure comes from the file.
         RecordedRun recording = design == null ? FailureResults.recordOnReference(cex) : RecordedRun.of(cex, design);
         if (design != null) {
             // Run the steps again, so that the user sees what the design itself prints.
@@ -228,7 +230,7 @@ public final class StepShow {
         if (recording.firstStep() == 0) {
             return recording;
         }
-        // Without the design, replay on the reference. The failure (the divergence) is then taken from the file.
+        // As in showFailure, the reference stands in for a missing design. divergence() is the file's failure.
         RecordedRun fullRecording =
                 RecordedRun.of(cex.bounds(), design == null ? Designs.reference() : design, cex.compare(), cex.ops());
         return design == null ? fullRecording.withDivergence(cex.divergence()) : fullRecording;
@@ -238,7 +240,9 @@ public final class StepShow {
         return html != null || itf != null;
     }
 
-    /** Writes an output if it is asked for, and says so unless that would disturb --json or --quiet. */
+    /**
+     * Writes the text to the target file, unless that is null. Prints "written to ...", except with --json or --quiet.
+     */
     public void writeIfRequested(@Nullable Path target, Supplier<String> text) {
         if (target != null) {
             Output.write(target, text.get());

@@ -15,17 +15,18 @@ import org.objectweb.asm.tree.MethodNode;
 import org.pitest.bytecode.analysis.ClassTree;
 
 /**
- * Inserts probes, which are calls of {@link MutantProbes}, into the bytecode of a class. There are two kinds:
+ * Instruments a class for mutation testing, by inserting probes into its bytecode. A probe is a call of a static method
+ * of {@link MutantProbes}. A mutant is the class with one instruction changed. There are two kinds of probe:
  * <ul>
  *   <li>A cost probe counts a method call, a loop iteration or a new array, so that an endless loop can be stopped.
- *   <li>A mutant probe comes before the instruction that a mutant changes. It records whether the mutant would behave
- *       differently with the operands that are on the stack.
+ *   <li>A mutant probe goes into the original code, just before the instruction that a mutant would change. It records
+ *       whether the mutant would behave differently with the operands that are on the stack.
  * </ul>
  */
 final class ProbeWriter {
     private ProbeWriter() {}
 
-    /** The class with the probes that count its cost, and with a probe for each of these mutants. */
+    /** Returns the class file with cost probes, and with a mutant probe for each of these mutants. */
     static byte[] instrument(byte[] bytes, List<Mutant> mutants) {
         ClassTree tree = ClassTree.fromBytes(bytes);
         // A probe shifts the indices of later instructions, so the edits are collected first and applied at the end.
@@ -49,7 +50,7 @@ final class ProbeWriter {
         InsnList code = method.instructions;
         for (AbstractInsnNode site : code) {
             // Method entries count too, since an endless loop may be in a caller that has no probes.
-            // Constructors get no probe, so that JaCoCo still recognizes and ignores the empty ones.
+            // Constructors get no entry probe, so that the coverage tool JaCoCo still ignores the empty ones.
             boolean entersMethod = site == code.getFirst() && !method.name.equals("<init>");
             boolean jumpsBackward = site instanceof JumpInsnNode jump && code.indexOf(jump.label) < code.indexOf(jump);
             if (entersMethod || jumpsBackward) {
@@ -75,24 +76,27 @@ final class ProbeWriter {
         return site.getOpcode() == Opcodes.NEWARRAY || site.getOpcode() == Opcodes.ANEWARRAY;
     }
 
-    /**
-     * Builds the probe of a mutant. {@link #operandComparison} gives code that ends in a call, and this method pushes
-     * the mutant's number as the last argument of that call.
-     */
+    /** Builds the probe of a mutant: push the operands, push the mutant's number, and call the probe method. */
     private static InsnList mutantProbe(Mutant mutant, int opcode) {
-        InsnList code = operandComparison(mutant.details().getMutator(), opcode);
-        code.insertBefore(code.getLast(), new LdcInsnNode(mutant.number()));
+        InsnList code = probeWithoutMutantNumber(mutant.details().getMutator(), opcode);
+        AbstractInsnNode call = code.getLast();
+        code.insertBefore(call, new LdcInsnNode(mutant.number()));
         return code;
     }
 
     /**
-     * Copies the instruction's operands, and calls the probe method that suits the kind of mutation.
+     * Returns code that copies the instruction's operands, and calls the probe method that suits the kind of mutation.
+     * The last parameter of each probe method is the mutant's number, which this code does not push yet. For example,
+     * {@code DUP, ICONST_0} prepares the call {@code differsIfEqual(operand, 0, mutantNumber)}.
      *
      * <p>A boundary mutant, such as {@code <=} for {@code <}, differs only if the operands are equal. A mutant that
      * returns a constant differs only if the original returns something else. Any other mutant is assumed to differ
      * whenever it is reached.
+     *
+     * @param mutator the name that the mutation library PIT gives to the kind of mutation
+     * @param opcode the original instruction
      */
-    private static InsnList operandComparison(String mutator, int opcode) {
+    private static InsnList probeWithoutMutantNumber(String mutator, int opcode) {
         if (mutator.contains("Boundary")) {
             // The jumps from IF_ICMPEQ on compare two ints. The jumps with lower opcodes compare one int with zero.
             boolean hasTwoOperands = opcode >= Opcodes.IF_ICMPEQ;
@@ -104,13 +108,11 @@ final class ProbeWriter {
             return probeCall("differsIfNotNull", "Ljava/lang/Object;I", Opcodes.DUP);
         }
         return switch (opcode) {
-            case Opcodes.IRETURN ->
-                probeCall(
-                        "differsIfUnequal",
-                        "III",
-                        Opcodes.DUP,
-                        mutator.contains("True") ? Opcodes.ICONST_1 : Opcodes.ICONST_0);
-            // LCMP turns the long into an int, which is 0 only if the long is 0.
+            case Opcodes.IRETURN -> {
+                int pushMutantResult = mutator.contains("True") ? Opcodes.ICONST_1 : Opcodes.ICONST_0;
+                yield probeCall("differsIfUnequal", "III", Opcodes.DUP, pushMutantResult);
+            }
+            // The mutant returns 0L. The probe method takes ints, so pass it Long.compare(result, 0L) and 0.
             case Opcodes.LRETURN ->
                 probeCall("differsIfUnequal", "III", Opcodes.DUP2, Opcodes.LCONST_0, Opcodes.LCMP, Opcodes.ICONST_0);
             default -> probeCall("differs", "I");

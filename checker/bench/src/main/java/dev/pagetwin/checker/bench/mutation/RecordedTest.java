@@ -5,14 +5,16 @@ import dev.pagetwin.checker.bench.mutation.MutantResult.Status;
 import java.util.BitSet;
 
 /**
- * A test that has passed on the original code, with what the {@link MutantProbes} recorded during that run.
+ * A test for mutation testing, with the measurements of its run on the original code. A mutant is that code with one
+ * instruction changed. The measurements come from {@link MutantProbes}, whose methods the instrumented code calls.
  *
  * @param reachedMutants the numbers of the mutants whose instruction the test executes
- * @param differingMutants the numbers of the mutants that may behave differently in this test
- * @param cost the cost of the run, from which the limit for a mutant is derived
+ * @param differingMutants the numbers of the mutants that may behave differently from the original in this test
+ * @param cost the method calls, loop iterations and array allocations of the run. A mutant that needs far more is
+ *     stopped, since it is probably in an endless loop
  */
 record RecordedTest(String name, MutationTarget.Test test, BitSet reachedMutants, BitSet differingMutants, Cost cost) {
-    /** A test has failed on the original code, so it can judge no mutant. */
+    /** Thrown if a test fails on the original code. Its failure on a mutant would then mean nothing. */
     static final class FailsUnmutated extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -21,14 +23,17 @@ record RecordedTest(String name, MutationTarget.Test test, BitSet reachedMutants
         }
     }
 
-    /** Runs a test with the probes recording. {@code mutants} is the number of all mutants. */
-    static RecordedTest runAndRecord(String name, MutationTarget.Test test, int mutants) {
-        MutantProbes.startRecording(mutants);
+    /** Runs a test on the original code, and records the measurements. {@code mutantCount} counts all mutants. */
+    static RecordedTest runAndRecord(String name, MutationTarget.Test test, int mutantCount) {
+        MutantProbes.startRecording(mutantCount);
         requirePass(name, test);
-        return new RecordedTest(
-                name, test, MutantProbes.reached(), MutantProbes.differing(), MutantProbes.costSoFar(Cost.UNLIMITED));
+        BitSet reached = MutantProbes.reached();
+        BitSet differing = MutantProbes.differing();
+        Cost cost = MutantProbes.costSoFar(/* limit= */ Cost.UNLIMITED);
+        return new RecordedTest(name, test, reached, differing, cost);
     }
 
+    /** Runs a test without a cost limit, and throws {@link FailsUnmutated} if it fails. */
     static void requirePass(String name, MutationTarget.Test test) {
         MutantProbes.limitTo(Cost.UNLIMITED);
         String failure = test.run();
@@ -37,7 +42,13 @@ record RecordedTest(String name, MutationTarget.Test test, BitSet reachedMutants
         }
     }
 
-    /** Runs the test on the mutant that is swapped in. */
+    /**
+     * Runs the test on a mutant, which the caller has already loaded in place of the original class. The status is
+     * {@code KILLED} if the test fails, and {@code RAN_AWAY} if the mutant exhausts the stack, the heap or its cost
+     * limit.
+     *
+     * @param runNumber how many tests have run on this mutant, including this test
+     */
     MutantResult runOnMutant(Mutant mutant, int runNumber) {
         MutantProbes.limitTo(cost.limitForMutant());
         Status status;
@@ -52,7 +63,7 @@ record RecordedTest(String name, MutationTarget.Test test, BitSet reachedMutants
             failure = e.getClass().getSimpleName();
             status = Status.THREW;
         }
-        // The test may have caught the error with which a probe stopped the mutant.
+        // At the cost limit, MutantProbes throws an AssertionError. The test may have caught it, so ask directly.
         if (MutantProbes.exceededLimit()) {
             return new MutantResult(mutant, Status.RAN_AWAY, runNumber, name);
         }

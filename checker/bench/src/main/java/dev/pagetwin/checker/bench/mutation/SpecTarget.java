@@ -22,15 +22,22 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Mutates the specification's operations and states, to measure how well its invariants catch mistakes. Only the
- * invariants judge a mutant: no implementation runs, and no recorded result is compared.
+ * Sets up mutation testing of the specification, to measure how well its invariants catch mistakes. This class says
+ * which classes to mutate, and supplies the tests. A mutant is the specification with one instruction changed. It
+ * counts as caught (killed) only if it violates an invariant: no implementation runs, and no recorded result is
+ * compared.
  *
- * <p>A test is a random run. Each step is drawn from those that the mutated code allows, so that a weakened guard (the
- * precondition of an operation) is noticed too.
+ * <p>A test begins with some fixed steps, and continues with random steps. The random steps are drawn from those that
+ * the mutant allows, so a mutant that weakens the precondition of an operation is noticed too. There are two groups:
+ * <ul>
+ *   <li>"seeded bugs": the fixed steps are the counterexample of a bug that was planted in the implementation.
+ *   <li>"presets": there are no fixed steps. A preset is a size of the model, with the operations that may run in it.
+ * </ul>
  */
 final class SpecTarget implements MutationTarget {
     private static final int RUNS_PER_PRESET = 12;
-    private static final int RUNS_PER_BUG_RUN = 4;
+    private static final int RUNS_PER_SEEDED_BUG = 4;
+    /** The classes outside the package of {@link Page} that hold the state or compute values from it. */
     private static final List<String> STATE_AND_QUERIES = Stream.of(
                     Machine.class, Derived.class, CallQueries.class, SwapDeviceQueries.class, TagStorageQueries.class)
             .map(Class::getName)
@@ -42,8 +49,8 @@ final class SpecTarget implements MutationTarget {
     }
 
     /**
-     * Selects the operations and the state. The rest of the module consists of the invariants and of lists of what to
-     * run. {@code Bulk} is left out, since it only combines other operations, and the random runs never use it.
+     * Selects the classes of the operations and of the state. The invariants and the presets are not mutated. Nor is
+     * {@code Bulk}, which only combines other operations, and which the tests never use.
      */
     @Override
     public boolean includes(String className) {
@@ -54,7 +61,9 @@ final class SpecTarget implements MutationTarget {
         return isOperation || isState;
     }
 
-    /** False: an exception does expose a mutant, but says nothing about the strength of the invariants. */
+    /**
+     * A mutant that throws an exception is not counted, since that says nothing about the strength of the invariants.
+     */
     @Override
     public boolean crashCountsAsKill() {
         return false;
@@ -62,18 +71,19 @@ final class SpecTarget implements MutationTarget {
 
     @Override
     public List<Group> groups() {
+        // Despite its name, a SeededBugRun is just a preset and a list of fixed steps.
         List<SeededBugRun> emptyStarts = Presets.forRandomTests().stream()
-                .map(preset -> new SeededBugRun(preset, List.of()))
+                .map(preset -> new SeededBugRun(preset, /* ops= */ List.of()))
                 .toList();
+        List<SeededBugRun> counterexampleStarts = SeededBugRun.committed();
         return List.of(
-                group("seeded bugs", SeededBugRun.committed(), RUNS_PER_BUG_RUN),
+                group("seeded bugs", counterexampleStarts, RUNS_PER_SEEDED_BUG),
                 group("presets", emptyStarts, RUNS_PER_PRESET));
     }
 
     /**
-     * Makes the tests of a group. A start is a preset (a size of the model) and some first steps, such as the
-     * counterexample of a seeded bug. Each test takes those steps, and then continues at random. Starts on large
-     * machines are skipped, since the invariants take quadratic time.
+     * Makes {@code runsPerStart} tests from each start (a preset and its fixed steps), with different random seeds.
+     * Large presets are skipped, since checking the invariants takes time quadratic in the size of the model.
      */
     private static Group group(String name, List<SeededBugRun> starts, int runsPerStart) {
         List<Test> tests = new ArrayList<>();
@@ -97,7 +107,7 @@ final class SpecTarget implements MutationTarget {
         for (int step = 0; step < start.ops().size() + random.length(); step++) {
             Op op = step < start.ops().size() ? start.ops().get(step) : random.next(machine);
             Outcome outcome = op.apply(machine);
-            // The oracle returns the names of the violated invariants, first for the new state and then for the step.
+            // Collect the names of the violated invariants: those about the new state, then those about the step.
             List<String> broken = oracle.brokenStateInvariants(outcome.machine());
             broken.addAll(oracle.brokenStepInvariants(new TakenStep(machine, op, outcome)));
             if (!broken.isEmpty()) {

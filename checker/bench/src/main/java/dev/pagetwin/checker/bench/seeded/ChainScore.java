@@ -31,22 +31,30 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.opentest4j.TestAbortedException;
 
 /**
- * The main class behind {@code chains.sh}. It measures how many seeded bugs (deliberate mistakes) jqwik alone finds,
- * and how far it shrinks their failures, without pagetwin's own search and shrinker. A chain is jqwik's random sequence
- * of actions, which here are steps on the specification and the faulty implementation side by side.
+ * A benchmark of jqwik's own search and shrinker, run by the script {@code chains.sh}. It measures how many seeded bugs
+ * (deliberate mistakes in the implementation) jqwik finds without pagetwin's help, and how far it shrinks the failures.
  *
- * <p>This class is also the jqwik test: for each bug and seed, {@link #main} launches JUnit on
- * {@link #followsTheSpecification}, and {@link Recorder} collects the result.
+ * <p>A chain is jqwik's random sequence of actions. Each action runs on a {@link Twin}, which compares the faulty
+ * implementation with the specification. A difference between the two is a <em>divergence</em>.
+ *
+ * <p>This class is both the main program and the jqwik test. For each bug and random seed, {@link #main} launches JUnit
+ * on {@link #followsTheSpecification}, and {@link Recorder} collects the result.
  */
 public final class ChainScore {
-    /** Kept to silence jqwik's notice that it has no database. A logger loses its level once nothing refers to it. */
+    /**
+     * The logger on which {@link #main} silences jqwik's notice that it has no database. Without this field, the logger
+     * could be garbage collected, and would lose its level.
+     */
     private static final Logger JQWIK_LOG = Logger.getLogger("net.jqwik");
 
-    // jqwik creates the test's instance, so its input and result must be static.
+    // jqwik itself creates the instance of the test, so the test's input and result are passed in static fields.
     private static SeededBug bug;
     private static String seed;
+    /** The number of random chains that have run, up to and including the first that failed. */
     private static int tries;
+
     private static boolean hasFailed;
+    /** The text of each action of the shrunk chain. Valid only if {@link #hasFailed}. */
     private static List<String> shrunkActions;
 
     ChainScore() {}
@@ -54,12 +62,14 @@ public final class ChainScore {
     /**
      * Prints a row for each bug and seed, and the totals.
      *
-     * @param arguments seeds with commas between them; then how many bugs to draw with the first seed, or their ids
+     * @param arguments first the random seeds, such as {@code 1,2,3}. Then either the ids of the bugs, or a number of
+     *     bugs to choose at random. That choice depends on the first seed
      */
     public static void main(String[] arguments) {
         JQWIK_LOG.setLevel(Level.WARNING);
         List<String> seeds = List.of(arguments[0].split(","));
-        List<SeededBug> bugs = arguments[1].matches("\\d+")
+        boolean givesBugCount = arguments[1].matches("\\d+");
+        List<SeededBug> bugs = givesBugCount
                 ? drawBugs(Integer.parseInt(arguments[1]), Long.parseLong(seeds.get(0)))
                 : Stream.of(arguments).skip(1).map(ChainScore::bugNamed).toList();
         List<Integer> shrunkLengths = new ArrayList<>();
@@ -92,8 +102,8 @@ public final class ChainScore {
     }
 
     /**
-     * Draws bugs at random. The bugs of SPARC ADI (memory tagging on SPARC) are left out. They share one design, so a
-     * failure could come from another bug than the drawn bug.
+     * Chooses bugs at random. The bugs of ADI (memory tagging on SPARC) are left out. They are all in the same faulty
+     * implementation, so a failure would not tell which of them was found.
      */
     private static List<SeededBug> drawBugs(int count, long drawSeed) {
         List<SeededBug> bugs = new ArrayList<>(SeededBugs.ALL);
@@ -130,6 +140,7 @@ public final class ChainScore {
                                 .build(),
                         listener);
         System.setOut(realOut);
+        // Recorder hides the expected failures from JUnit, so any failure that is left is an error.
         listener.getSummary().getFailures().forEach(failure -> {
             throw new IllegalStateException(
                     testedBug.id() + " has failed without a divergence", failure.getException());
@@ -156,8 +167,8 @@ public final class ChainScore {
     }
 
     /**
-     * Sets the seed, and saves the shrunk chain of a failure. It then reports the property as aborted, so that
-     * pagetwin's own jqwik hooks neither print the failure nor shrink it further.
+     * Sets the random seed, and saves the shrunk chain of a divergence. It then reports the property as aborted. If it
+     * reported a failure, pagetwin's {@code CounterexampleHook} would print the chain and shrink it further.
      */
     static final class Recorder implements AroundPropertyHook {
         @Override
@@ -183,7 +194,8 @@ public final class ChainScore {
         }
 
         /**
-         * A higher value is closer to the property. This hook must see the result before {@code CounterexampleHook}.
+         * jqwik nests its hooks, with the highest value innermost. This hook must be inside {@code CounterexampleHook},
+         * so that it sees the result first.
          */
         @Override
         public int aroundPropertyProximity() {

@@ -45,9 +45,10 @@ public abstract class Command implements Callable<Integer> {
     }
 
     /**
-     * Rejects options that would be ignored in the current mode.
+     * Rejects options that would have no effect. For example, {@code rejectOptions("with --serve", "--html")} answers
+     * {@code --html} with the error "--html: has no effect with --serve".
      *
-     * @param mode completes the message "OPTION: has no effect ...", as in "without --resume"
+     * @param mode the end of the error message
      * @throws BadInput if one of the options was given
      */
     public void rejectOptions(String mode, String... options) {
@@ -68,7 +69,7 @@ public abstract class Command implements Callable<Integer> {
         return spec().commandLine().getErr();
     }
 
-    /** The colours for the output, which are plain unless it goes to a terminal. */
+    /** The styles for the output. They add colours only if the output goes to a terminal. */
     public Colours colours() {
         return Terminal.usesColours() ? Colours.COLOURS : Colours.PLAIN;
     }
@@ -81,7 +82,7 @@ public abstract class Command implements Callable<Integer> {
         out().println(Json.text(document));
     }
 
-    /** Prints the sentence with the verdict. With --quiet it stays on one line, and otherwise it is wrapped. */
+    /** Prints the final sentence in the colour of the verdict (such as PASS). It is wrapped, except with --quiet. */
     public void printVerdictLine(Verdict verdict, String sentence) {
         List<String> lines = root().quiet() ? List.of(sentence) : Wrap.words("", sentence);
         lines.forEach(line -> out().println(colours().verdict(verdict, line)));
@@ -112,6 +113,7 @@ public abstract class Command implements Callable<Integer> {
         return root().interrupt();
     }
 
+    /** Creates the progress display on standard error. {@code work} is its label, such as "review". */
     public ProgressReporter progressReporter(String work) {
         return ProgressReporter.of(root().progress(), work, err());
     }
@@ -126,7 +128,11 @@ public abstract class Command implements Callable<Integer> {
         return OptionGroups.OF_MODEL;
     }
 
-    /** Reads the file of {@code --baseline}. Throws {@link BadInput} if it is unusable. */
+    /**
+     * Reads the file of {@code --baseline}, which lists known failures that should not fail the run.
+     *
+     * @throws BadInput if the file is unusable
+     */
     protected Baseline readBaseline(Path file) {
         return Baseline.read(file);
     }

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Parsers for option values. */
+/** The picocli converters that parse the values of command line options. */
 public final class Converters {
     private static final long MIB = 1L << 20;
     private static final long GIB = 1L << 30;
@@ -71,7 +71,7 @@ public final class Converters {
         }
     }
 
-    /** A size such as {@code 4g}. */
+    /** A size such as {@code 500m} or {@code 4g}, converted to bytes. */
     public static final class Size implements ITypeConverter<Long> {
         private static final Pattern FORM = Pattern.compile("([1-9]\\d{0,6})([mg])");
 
@@ -125,7 +125,7 @@ public final class Converters {
         }
     }
 
-    /** Parses the value of {@code --compare}. */
+    /** The value of {@code --compare}: how strictly the implementation is compared with the specification. */
     public static final class Comparison implements ITypeConverter<Compare> {
         /** @throws TypeConversionException if the text names no comparison */
         @Override
@@ -134,6 +134,7 @@ public final class Converters {
         }
     }
 
+    /** Returns the enum constant whose name in lower case is the text. */
     private static <E extends Enum<E>> E constant(String text, E[] constants) {
         for (E constant : constants) {
             if (Output.lowerCaseName(constant).equals(text)) {

@@ -25,7 +25,8 @@ import picocli.CommandLine.Option;
 
 /**
  * The options {@code --design} and {@code --classpath}, and the loading of the design that they name. A design is the
- * Java implementation under test. It is given in one of three ways:
+ * Java implementation under test. The default is pagetwin's own, the <em>reference</em>. Another design is given in one
+ * of three ways:
  * <ul>
  *   <li>the name of a built-in design;
  *   <li>a {@code .java} file, which is compiled here;
@@ -68,10 +69,7 @@ public final class DesignOptions {
         return List.copyOf(names);
     }
 
-    /**
-     * The single value of {@code --design}, or the name of pagetwin's own reference implementation if the option is
-     * missing.
-     */
+    /** The single value of {@code --design}, or the name of the reference if the option is missing. */
     private String singleName() {
         if (names.size() > 1) {
             throw new BadInput("--design: is given " + names.size() + " times, but this command takes one design");
@@ -137,8 +135,8 @@ public final class DesignOptions {
         if (builtIn != null) {
             return builtIn;
         }
-        // A name without a dot is not a Java file, and without a class path it is hardly a class. So report it as a
-        // misspelt built-in design.
+        // The name has no dot, so it is not a Java file. There is no class path, so it is unlikely to be a class. It is
+        // probably a misspelt built-in design.
         if (classpath.isEmpty() && !designName.contains(".")) {
             throw BadInput.unknown(
                     "--design", designName, "a design, a .java file or a class", Names.designs(), "list designs");
@@ -176,21 +174,21 @@ public final class DesignOptions {
     }
 
     /**
-     * Compiles the design now, if it is a Java file. Shows "compiling" as progress. It then shows "loading", although
-     * it loads nothing itself, since the caller loads the design next.
+     * Compiles the design now, if it is a Java file, and shows "compiling" on the progress display. Afterwards the
+     * display shows "loading", since the caller loads the design next.
      *
-     * @param searched gets each directory in which the compiler looks for sources, before any file in that directory is
-     *     read
+     * @param searched is called with each directory in which the compiler looks for sources, before any file in that
+     *     directory is read
      * @throws BadInput if the file cannot be compiled
      */
     public void compile(Progress progress, Consumer<Path> searched) {
         if (isJavaFile(singleName())) {
             Path file = DesignSource.fileIn(singleName());
-            progress.at("compiling " + file, /* done= */ 0, /* total= */ 0);
+            progress.at("compiling " + file, /* steps= */ 0, /* max= */ 0);
             compiled.computeIfAbsent(file, key -> DesignSource.compile(file, classpathEntries(), searched));
         }
         if (!names.isEmpty()) {
-            progress.at("loading " + singleName(), /* done= */ 0, /* total= */ 0);
+            progress.at("loading " + singleName(), /* steps= */ 0, /* max= */ 0);
         }
     }
 
@@ -214,8 +212,7 @@ public final class DesignOptions {
      * The paths that {@code --watch} observes, to run the command again when they change. These are the Java file and
      * the entries of the class path. An entry need not exist yet.
      *
-     * @throws BadInput if the options name no files that could change, or name a Java file that could not be compiled
-     *     whatever its text is
+     * @throws BadInput if there are no files to watch, or if the Java file has a problem that editing it cannot correct
      */
     public List<Path> watchedPaths() {
         List<Path> paths = new ArrayList<>();
@@ -231,9 +228,11 @@ public final class DesignOptions {
     }
 
     /**
-     * Replays these step files once on a user's design, before the design is loaded for the real run. This helps a user
-     * who has set a breakpoint in the design. Loading calls the design's methods thousands of times, so without this
-     * replay the debugger would stop during loading, and not in the steps of interest. See {@link DebuggerReplay}.
+     * Replays these counterexample files in advance, for the sake of a user who has set a breakpoint in the design.
+     *
+     * <p>A normal load calls the design's methods thousands of times, to prepare the check for memory leaks. A debugger
+     * would stop in those calls before it got to the counterexample. So this method loads a copy of the design without
+     * that preparation, and replays the files on the copy first. The results are ignored.
      */
     public void rehearse(List<Path> files) {
         if (names.size() == 1 && !isBuiltIn(singleName())) {

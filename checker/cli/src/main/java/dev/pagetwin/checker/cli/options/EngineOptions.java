@@ -13,7 +13,10 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that select a local or a Spark search. */
+/**
+ * The options that say where a search runs: in this process ({@code --engine local}), or on an Apache Spark cluster
+ * ({@code --engine spark}). This class also connects to the cluster.
+ */
 public final class EngineOptions {
     private static final String LOCAL = "local";
     private static final String SPARK = "spark";
@@ -40,7 +43,8 @@ public final class EngineOptions {
     }
 
     /**
-     * The cluster for independent jobs, or null for a local search.
+     * Connects to the cluster with the default number of partitions, and without checkpoints. Returns null for a local
+     * search.
      *
      * @throws BadInput if the engine is unknown or not built, its options are invalid, or the cluster cannot be reached
      */
@@ -49,10 +53,11 @@ public final class EngineOptions {
     }
 
     /**
-     * The cluster, or null for a local search.
+     * Connects to the cluster. Returns null for a local search.
      *
-     * @param shards the number of partitions, or null for the engine's default
-     * @param checkpoint a directory that all workers reach, or null
+     * @param shards the number of partitions into which the search is divided, or null for the default
+     * @param checkpoint a directory that all workers can reach, in which the search saves its state; or null
+     * @param checkpointInterval the minimum time between two checkpoints, or null if the search needs none
      * @throws BadInput if the engine is unknown or not built, its options are invalid, or the cluster cannot be reached
      */
     public @Nullable SearchCluster connect(
@@ -61,17 +66,19 @@ public final class EngineOptions {
             rejectSparkOptions(shards);
             return null;
         }
-        ClusterProvider found = engine.equals(SPARK) ? ClusterProvider.named(engine) : null;
-        if (found == null) {
-            throw new BadInput("--engine " + engine + ": "
-                    + (engine.equals(SPARK)
-                            ? "this build has no Spark; run checker/pagetwin of a checkout, which builds it"
-                            : "no such engine; use local or spark"));
+        if (!engine.equals(SPARK)) {
+            throw new BadInput("--engine " + engine + ": no such engine; use local or spark");
+        }
+        // Spark is an optional module, which the launcher script builds in a checkout of the repository.
+        ClusterProvider spark = ClusterProvider.named(engine);
+        if (spark == null) {
+            throw new BadInput("--engine " + engine
+                    + ": this build has no Spark; run checker/pagetwin of a checkout, which builds it");
         }
         try {
-            // 0 shards selects the default of the engine.
-            return found.connect(new ClusterOptions(
-                    master, shards == null ? 0 : shards, checkpoint, checkpointInterval, settings()));
+            // 0 shards selects the default.
+            return spark.connect(new ClusterOptions(
+                    master, shards == null ? 0 : shards, checkpoint, checkpointInterval, sparkSettings()));
         } catch (ClusterException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }
@@ -83,17 +90,18 @@ public final class EngineOptions {
             given = "--master";
         } else if (shards != null) {
             given = "--shards";
-        } else if (conf.isEmpty()) {
-            given = null;
-        } else {
+        } else if (!conf.isEmpty()) {
             given = "--conf";
+        } else {
+            given = null;
         }
         if (given != null) {
             throw new BadInput(given + ": needs --engine spark");
         }
     }
 
-    private Map<String, String> settings() {
+    /** The keys and values of {@code --conf}. */
+    private Map<String, String> sparkSettings() {
         Map<String, String> settings = new LinkedHashMap<>();
         for (String setting : conf) {
             int equalsSign = setting.indexOf('=');

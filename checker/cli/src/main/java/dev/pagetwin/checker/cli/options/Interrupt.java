@@ -8,44 +8,48 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Signal handling. The first signal asks the command to stop with partial results; the second exits at once. A command
- * that does not poll exits on the first.
+ * Handles Ctrl-C and similar signals. A long-running command can declare that it polls {@link #shouldStop}. The first
+ * signal then only asks it to stop, so that it can report its partial results. A second signal exits at once. For any
+ * other command, the first signal exits at once.
  */
 public final class Interrupt implements Stop {
     private static final List<String> SIGNALS = List.of("INT", "TERM", "HUP");
 
-    /** A program that a signal ends exits with this plus the signal's number, as in a shell. */
+    /** As in a shell, the exit code after a second signal is 128 plus the signal's number. */
     private static final int SIGNAL_EXIT_CODE_BASE = 128;
 
     private final PrintWriter err;
     private volatile boolean commandPollsStop;
-    private volatile boolean requested;
+    private volatile boolean stopRequested;
 
-    /** Acknowledges signals on {@code err}. */
+    /** @param err gets a message when a signal arrives */
     public Interrupt(PrintWriter err) {
         this.err = err;
     }
 
-    /** Declares that the command polls the stop flag. */
+    /** Declares that the command polls {@link #shouldStop}. */
     public void stopGracefullyOnSignal() {
         commandPollsStop = true;
     }
 
     @Override
     public boolean shouldStop() {
-        return requested;
+        return stopRequested;
     }
 
     /** Asks the command to stop. */
     public void request() {
-        requested = true;
+        stopRequested = true;
     }
 
     /**
-     * Installs the signal handlers. {@code sun.misc.Signal} is not a standard API, so it is reached by reflection, with
-     * a proxy as its {@code SignalHandler}. Where the class is unavailable, a signal ends the program at once.
+     * Installs the signal handlers. For each signal, this does the equivalent of
+     * {@code Signal.handle(new Signal(name), signal -> onSignal(signal.getNumber()))}.
+     *
+     * <p>{@code sun.misc.Signal} is not a standard API, so it is reached by reflection, and a dynamic proxy takes the
+     * place of the lambda. If the class is unavailable, a signal ends the program at once.
      */
-    @SuppressWarnings({"nullness:argument", "nullness:return"}) // reflection gives and takes null where Java does
+    @SuppressWarnings({"nullness:argument", "nullness:return"}) // null is a static call's receiver, and a void result
     public void installSignalHandlers() {
         try {
             Class<?> signalClass = Class.forName("sun.misc.Signal");
@@ -55,8 +59,8 @@ public final class Interrupt implements Stop {
                     new Class<?>[] {handlerClass},
                     (proxy, method, arguments) -> switch (method.getName()) {
                         case "handle" -> {
-                            onSignal((int) Objects.requireNonNull(
-                                    signalClass.getMethod("getNumber").invoke(arguments[0])));
+                            Object number = signalClass.getMethod("getNumber").invoke(arguments[0]);
+                            onSignal((int) Objects.requireNonNull(number));
                             yield null;
                         }
                         case "equals" -> proxy == arguments[0];
@@ -69,12 +73,13 @@ public final class Interrupt implements Stop {
                         .invoke(null, signalClass.getConstructor(String.class).newInstance(name), ownHandler);
             }
         } catch (ReflectiveOperationException e) {
-            // Without a handler, a signal loses only the partial results, since files are written atomically.
+            // Carry on without handlers. A signal then loses the partial results, but it cannot corrupt a file, since
+            // files are written atomically.
         }
     }
 
     private synchronized void onSignal(int number) {
-        if (requested) {
+        if (stopRequested) {
             System.exit(SIGNAL_EXIT_CODE_BASE + number);
         }
         if (!commandPollsStop) {

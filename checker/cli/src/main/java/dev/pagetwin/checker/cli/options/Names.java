@@ -13,10 +13,14 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Valid names, for shell completion and suggestions. */
+/**
+ * The names that the user can give on the command line. They are needed for shell completion, and to suggest a
+ * correction for a misspelt name. The nested classes are for picocli's {@code completionCandidates}.
+ */
 public final class Names {
     private Names() {}
 
+    /** The names of the seeded bugs, which are kept on purpose to test that pagetwin finds them. */
     public static List<String> bugs() {
         return SeededBugs.ALL.stream().map(SeededBug::id).toList();
     }
@@ -24,6 +28,7 @@ public final class Names {
     /**
      * The seeded bug with this name.
      *
+     * @param where the option or command that was given the name, such as "--bug", for the error message
      * @throws BadInput if no seeded bug has the name
      */
     public static SeededBug bug(String where, String name) {
@@ -34,15 +39,19 @@ public final class Names {
         return bug;
     }
 
+    /** The names of the built-in designs, which are the implementations that pagetwin can test. */
     public static List<String> designs() {
         return Designs.ALL.stream().map(Design::name).toList();
     }
 
+    /** The names of the presets. A preset is a size of the model, with the operations that may run in it. */
     public static List<String> presets() {
         return Presets.names();
     }
 
+    /** The names of the patch series that {@code pagetwin review} knows. */
     public static List<String> seriesNames() {
+        // The series "tag-storage" has no Review object, so its name is added separately.
         return Stream.concat(Review.ALL.stream().map(Review::name), Stream.of(BlockReservation.NAME))
                 .toList();
     }
@@ -79,7 +88,7 @@ public final class Names {
         }
     }
 
-    /** The features, for shell completion. */
+    /** The features (parts of memory management that a search can switch on), for shell completion. */
     public static final class OfFeatures implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {

@@ -8,9 +8,16 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/** The headings in the help of a command that has many options. picocli's own groups cannot span mixins. */
+/**
+ * Sorts the options in a command's {@code --help} under headings, such as "Search". picocli's own groups cannot do
+ * this, since the options under one heading come from several mixins.
+ */
 public record OptionGroups(List<Group> groups) {
-    /** @param options their long names, separated by spaces */
+    /**
+     * A heading and its options. An option that a command lacks is skipped in that command's help.
+     *
+     * @param options the long names of the options, separated by spaces
+     */
     public record Group(String heading, String options) {}
 
     /** The options of {@link EngineOptions}. */
@@ -21,7 +28,7 @@ public record OptionGroups(List<Group> groups) {
             "Verdict and reports",
             "--baseline --bisect --out --html --verbose --json --ktap --junit-xml --sarif --table");
 
-    /** The groups of the commands that work on the model. */
+    /** The groups for the commands that test the Java model, as opposed to those of {@code pagetwin linux}. */
     static final OptionGroups OF_MODEL = new OptionGroups(List.of(
             new Group("What to test", "--design --classpath --watch --strict --features --preset --bug --spec-only"),
             new Group(
@@ -32,17 +39,20 @@ public record OptionGroups(List<Group> groups) {
             REPORTS));
 
     /**
-     * Makes a command's help list its options under these headings. This applies only to visible commands that give a
-     * verdict, which are recognized by {@code --baseline}. The others keep picocli's plain list.
+     * Makes a command's help list its options under these headings, if it is a visible command that runs tests. Other
+     * commands keep picocli's plain list.
      */
     public void apply(CommandLine command) {
         CommandSpec spec = command.getCommandSpec();
-        if (spec.findOption("--baseline") != null && !spec.usageMessage().hidden()) {
+        // Only the commands that run tests have --baseline.
+        boolean runsTests = spec.findOption("--baseline") != null;
+        if (runsTests && !spec.usageMessage().hidden()) {
             command.getHelpSectionMap().remove(UsageMessageSpec.SECTION_KEY_OPTION_LIST_HEADING);
             command.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, this::render);
         }
     }
 
+    /** Formats the list of options. The options that are in no group come last, under "General". */
     private String render(Help help) {
         List<OptionSpec> ungrouped = new ArrayList<>(help.commandSpec().options());
         StringBuilder text = new StringBuilder();
