@@ -9,9 +9,9 @@ import java.util.stream.IntStream;
  * The benchmark's workload: one process of a given size, on which one mm operation is run. Use {@link #prepare} first,
  * and then {@link #run}, which is the part to time.
  *
- * <p>The first tenth of the pages is in a PROT_MTE VMA, with tags that change every 8 granules. There are two layouts.
- * A fresh process is faulted in sequentially, so its PFNs and swap slots are consecutive. An aged one is faulted in and
- * swapped out in random order.
+ * <p>The first tenth of the pages is in a PROT_MTE VMA, and so has memory tags. The process is either <i>fresh</i> or
+ * <i>aged</i>. A fresh process gets its pages in address order, so neighbouring pages have consecutive PFNs and swap
+ * slots. For an aged process, {@code prepare} faults the pages in and swaps them out in random order.
  */
 final class BenchmarkProcess {
     /** The mm operations that the benchmark can time. */
@@ -24,7 +24,7 @@ final class BenchmarkProcess {
     private static final int PARENT = 0;
     private static final int CHILD = 1;
 
-    /** The range starts at address 0, and takes page frames and swap slots from 0 on. */
+    /** The process's memory starts at virtual page 0. Page frames and swap slots are also handed out from 0. */
     private static final int FIRST_VA = 0;
 
     private static final int FIRST_PFN = 0;
@@ -33,6 +33,7 @@ final class BenchmarkProcess {
     /** The value that is stored in every page. */
     private static final int PAGE_DATA = 3;
 
+    /** This many neighbouring granules have the same tag. */
     private static final int GRANULES_PER_TAG_RUN = 8;
 
     /** The implementation that performs the operations. */
@@ -68,7 +69,7 @@ final class BenchmarkProcess {
         }
         int[] order = shuffledAddresses();
         for (int i = 0; i < pages; i++) {
-            manager.populate(PARENT, order[i], /* len= */ 1, i, PAGE_DATA);
+            manager.populate(PARENT, order[i], /* len= */ 1, /* firstPfn= */ i, PAGE_DATA);
         }
     }
 
@@ -79,7 +80,7 @@ final class BenchmarkProcess {
         }
         int[] order = shuffledAddresses();
         for (int i = 0; i < pages; i++) {
-            manager.swapOut(PARENT, order[i], /* len= */ 1, i);
+            manager.swapOut(PARENT, order[i], /* len= */ 1, /* firstSlot= */ i);
         }
     }
 
@@ -90,8 +91,9 @@ final class BenchmarkProcess {
 
     /** Sets up the state that the operation needs. */
     void prepare(String operation) {
+        // There are two VMAs: the tagged pages, and directly behind them the untagged pages.
         manager.mmap(PARENT, FIRST_VA, taggedPages, /* mte= */ true);
-        manager.mmap(PARENT, taggedPages, pages - taggedPages, /* mte= */ false);
+        manager.mmap(PARENT, /* va= */ taggedPages, untaggedPages(), /* mte= */ false);
         if (operation.equals("populate")) {
             return;
         }
@@ -104,6 +106,10 @@ final class BenchmarkProcess {
         }
     }
 
+    private int untaggedPages() {
+        return pages - taggedPages;
+    }
+
     void run(String operation) {
         switch (operation) {
             case "populate" -> manager.populate(PARENT, FIRST_VA, pages, FIRST_PFN, PAGE_DATA);
@@ -111,12 +117,14 @@ final class BenchmarkProcess {
             case "exit" -> manager.exit(CHILD);
             case "munmap" -> manager.munmap(PARENT, FIRST_VA, pages);
             case "mprotect" -> {
+                // Make both VMAs read-only.
                 manager.mprotect(PARENT, FIRST_VA, taggedPages, /* mte= */ true);
-                manager.mprotect(PARENT, taggedPages, pages - taggedPages, /* mte= */ false);
+                manager.mprotect(PARENT, /* va= */ taggedPages, untaggedPages(), /* mte= */ false);
             }
             case "mremap" -> {
-                manager.mremap(PARENT, FIRST_VA, taggedPages, pages);
-                manager.mremap(PARENT, taggedPages, pages - taggedPages, pages + taggedPages);
+                // Move both VMAs up by the size of the process.
+                manager.mremap(PARENT, FIRST_VA, taggedPages, /* to= */ pages);
+                manager.mremap(PARENT, /* va= */ taggedPages, untaggedPages(), /* to= */ pages + taggedPages);
             }
             case "swap-out" -> manager.swapOut(PARENT, FIRST_VA, pages, FIRST_SLOT);
             case "swap-in" -> manager.swapIn(PARENT, FIRST_VA, pages, FIRST_PFN);
@@ -125,10 +133,14 @@ final class BenchmarkProcess {
         }
     }
 
-    /** Describes what is mapped at one of the {@link #addressCount} addresses, to compare two implementations. */
+    /**
+     * Describes what is mapped at an address, so that two implementations can be compared.
+     *
+     * @param index below {@link #addressCount}; counts first through the parent's addresses, then through the child's
+     */
     String describeAddress(int index) {
         int addressesPerProcess = 2 * pages;
-        return manager.describe(index / addressesPerProcess, index % addressesPerProcess);
+        return manager.describe(/* mm= */ index / addressesPerProcess, /* va= */ index % addressesPerProcess);
     }
 
     /**

@@ -10,14 +10,16 @@ import java.util.function.IntFunction;
 import java.util.function.ToLongFunction;
 
 /**
- * The main class behind {@code full-size.sh}. It compares the time and heap of two implementations, for processes of
- * several sizes: the reference ("packed", as it uses arrays of primitives) and {@link PlainKernel} ("plain").
+ * The main class behind {@code full-size.sh}. It compares the CPU time and heap use of two memory managers, for
+ * processes of several sizes. "Packed" is pagetwin's optimised implementation, which uses arrays of primitives. "Plain"
+ * is {@link PlainKernel}, which uses hash maps and objects.
  *
  * <p>It first checks both against the specification on a small process. Then it prints a row for each size and each mm
  * operation, such as fork or swap-out. {@link BenchmarkProcess} describes the workload.
  *
- * <p>Wall time would need a quiet machine. So this class alternates between the two implementations, and reads the
- * thread's CPU time. That leaves out other processes, but also the garbage collector.
+ * <p>Elapsed time would be distorted by other processes on the machine. So this class measures the thread's CPU time,
+ * which however leaves out the garbage collector's threads. The two managers take turns, so that both run under similar
+ * conditions.
  */
 public final class FullSizeBenchmark {
     private static final int PAGES_PER_MIB = 256;
@@ -29,7 +31,11 @@ public final class FullSizeBenchmark {
     /** Sizes in MiB, from 1 to 99999, with commas between them: "256,1024". */
     private static final String SIZE_LIST = "[1-9]\\d{0,4}(,[1-9]\\d{0,4})*";
 
+    /** The size of the process on which the managers are compared with the specification. */
     private static final int COMPARED_PAGES = 40;
+
+    // Each of these two factories makes a manager for a process with a given number of pages. The packed manager has
+    // twice as many virtual addresses (vas), so that mremap has a destination.
     private static final IntFunction<MemoryManager> PACKED =
             pages -> new PackedMemoryManager(/* frames= */ pages, /* vas= */ 2 * pages, /* slots= */ pages);
     private static final IntFunction<MemoryManager> PLAIN = pages -> new PlainKernel();
@@ -41,8 +47,11 @@ public final class FullSizeBenchmark {
     private FullSizeBenchmark() {}
 
     /**
-     * Takes the layout ({@code fresh} or {@code aged}), the sizes in MiB with commas between them, and the operations.
-     * Without operations, it runs all.
+     * Runs the benchmark. Example arguments: {@code aged 256,1024 fork exit}.
+     *
+     * <p>The first argument is the layout of the process: {@code fresh} has consecutive page frames and swap slots, and
+     * {@code aged} has them in random order. The second lists the sizes in MiB. The rest are the operations to time; by
+     * default, all.
      *
      * @throws IllegalStateException if an implementation differs from the specification, or a run takes no measurable
      *     time
@@ -124,9 +133,9 @@ public final class FullSizeBenchmark {
                 " %9.1f %8.1f %8.1f %6.1f %6.1f %,7.1f %,7.1f%n",
                 median(packed, Sample::nanos) / pages,
                 median(plain, Sample::nanos) / pages,
-                ratios[ROUNDS / 2],
-                ratios[0],
-                ratios[ROUNDS - 1],
+                ratios[ROUNDS / 2], // median
+                ratios[0], // minimum
+                ratios[ROUNDS - 1], // maximum
                 median(packed, Sample::heapBytes) / BYTES_PER_MIB,
                 median(plain, Sample::heapBytes) / BYTES_PER_MIB);
     }

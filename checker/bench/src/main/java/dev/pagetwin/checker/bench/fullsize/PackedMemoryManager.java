@@ -12,16 +12,23 @@ import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.TagState;
 
 /**
- * Runs the benchmark's calls on the reference implementation, through its bulk API. The benchmark calls that
- * implementation "packed", since it keeps its state in arrays of primitives.
+ * Runs the benchmark's calls on pagetwin's optimised implementation. The benchmark calls that implementation "packed",
+ * since it keeps its state in arrays of primitives. Most methods use {@code kernel.bulk()}, which handles a whole range
+ * of pages in one fast loop.
+ *
+ * <p>{@code mm} is a process, {@code va} a virtual page, and {@code len} a number of pages. {@code firstPfn} and
+ * {@code firstSlot} are the first of the consecutive free page frames or swap slots that a call is to use. The methods
+ * of {@link Ids} return their argument unchanged, and only tell the type checker its unit.
  */
 final class PackedMemoryManager implements MemoryManager {
     private final Kernel kernel;
 
     /**
-     * @param frames page frames
-     * @param vas pages of each of two address spaces
-     * @param slots swap slots
+     * Boots a kernel for two processes, with arm64's memory tags (MTE).
+     *
+     * @param frames the number of page frames
+     * @param vas the number of virtual pages in each process
+     * @param slots the number of swap slots
      */
     PackedMemoryManager(int frames, int vas, int slots) {
         Geometry geometry = new Geometry(/* mms= */ 2, vas, frames, slots, BenchmarkProcess.GRANULES);
@@ -79,7 +86,7 @@ final class PackedMemoryManager implements MemoryManager {
     /** @throws IllegalStateException if the range is not within one VMA */
     @Override
     public void mremap(int mm, int va, int len, int to) {
-        requireOk(kernel.bulk().mremap(mm, Ids.vpn(va), len, len, Ids.vpn(to)));
+        requireOk(kernel.bulk().mremap(mm, Ids.vpn(va), len, /* size= */ len, Ids.vpn(to)));
     }
 
     /** @throws IllegalStateException if the bulk call fails; a page that cannot be reclaimed is only skipped */
@@ -100,6 +107,7 @@ final class PackedMemoryManager implements MemoryManager {
         requireOk(kernel.bulk().swapoff(/* device= */ 0, Ids.pfn(firstPfn)));
     }
 
+    /** Describes the PTE at an address, and its page or swap slot. The benchmark compares the text between managers. */
     @Override
     public String describe(int mm, int va) {
         KernelView view = kernel.view();
@@ -120,10 +128,11 @@ final class PackedMemoryManager implements MemoryManager {
         int vpn = Ids.vpn(va);
         int slot = view.pteSlot(mm, vpn);
         byte[] tags = new byte[BenchmarkProcess.GRANULES];
-        // This also fills the array with the tags that a swap-in would restore.
+        // expectedTags fills the array with the tags that a swap-in would restore, and returns whether any are saved.
         boolean hasSavedTags = view.expectedTags(mm, vpn, slot, tags);
         boolean isExclusive = PteCodec.swapExclusive(view.pte(mm, vpn));
-        return MappingText.swapEntry(isExclusive, view.users(slot), view.slotData(slot), hasSavedTags ? tags : null);
+        int swapCount = view.users(slot);
+        return MappingText.swapEntry(isExclusive, swapCount, view.slotData(slot), hasSavedTags ? tags : null);
     }
 
     private static String describePresentPte(KernelView view, int mm, int va) {

@@ -8,12 +8,13 @@ import java.util.ArrayList;
 import java.util.Map;
 
 /**
- * The benchmark's baseline: a memory manager written in the obvious way, with hash maps and one object per page.
- * {@link FullSizeBenchmark} times it against the reference implementation. {@link PlainMemory} holds its state, and
- * {@link PlainSwap} does its swapping.
+ * A memory manager written in the obvious way, with hash maps and one object per page. {@link FullSizeBenchmark} times
+ * it against pagetwin's optimised implementation. {@link PlainMemory} holds its state, and {@link PlainSwap} does its
+ * swapping.
  *
- * <p>For a fair comparison it keeps the same state and makes the same checks as the reference, even where the benchmark
- * never needs them. A call that would have to wait or retry throws {@link IllegalStateException} instead.
+ * <p>For a fair comparison, it keeps the same state and makes the same checks as the optimised implementation. That
+ * includes pins and shared files, although the benchmark never uses them. Where Linux would wait or retry,
+ * {@code require} throws {@link IllegalStateException} instead.
  *
  * <p>{@code mm} is a process, {@code va} a virtual page, and {@code len} a number of pages. There is no allocator: the
  * caller passes the first of the consecutive free page frames ({@code firstPfn}) or swap slots ({@code firstSlot}) that
@@ -28,7 +29,11 @@ final class PlainKernel implements MemoryManager {
         memory.createProcess(0);
     }
 
-    /** @throws IllegalStateException if a page of the range is already mapped */
+    /**
+     * Maps a private, writable range, with memory tags if {@code mte} is set. Each page gets its own {@link PlainVma}.
+     *
+     * @throws IllegalStateException if a page of the range is already mapped
+     */
     @Override
     public void mmap(int mm, int va, int len, boolean mte) {
         for (int i = va; i < va + len; i++) {
@@ -81,6 +86,7 @@ final class PlainKernel implements MemoryManager {
     public void fork(int mm, int child) {
         require(!memory.processes.containsKey(child));
         memory.createProcess(child);
+        // The child does not inherit mlock.
         memory.vmasOf(mm).forEach((va, vma) -> memory.vmasOf(child).put(va, vma.unlocked()));
         for (Map.Entry<Integer, PlainPte> mapping : memory.pageTableOf(mm).entrySet()) {
             // As in Linux, the PTEs of a shared file are not copied. The child can fault those pages in.
@@ -141,8 +147,8 @@ final class PlainKernel implements MemoryManager {
         } else if (entry instanceof Swapped swapped) {
             int slot = swapped.slot();
             memory.swapFree(slot);
-            // The slot is gone if this entry was its last user. Otherwise its page may still be in the swap cache, and
-            // may now be unused.
+            // swapFree may have freed the slot. If not, the slot's page may still be in the swap cache. Then
+            // freeSwapCache removes the page from there, provided that nothing else uses it.
             PlainSlot remainingSlot = memory.slots.get(slot);
             Integer cachedPfn = remainingSlot == null ? null : remainingSlot.cachedPfn;
             if (cachedPfn != null) {
@@ -168,6 +174,7 @@ final class PlainKernel implements MemoryManager {
             if (entry instanceof Present present) {
                 PlainPage page = memory.page(present.pfn());
                 require(!page.tagsLocked);
+                // A page that has no tags yet gets them now, all zero.
                 if (vma.mte() && !page.tagged) {
                     page.clearTags();
                 }
@@ -221,6 +228,7 @@ final class PlainKernel implements MemoryManager {
         swap.swapoff(firstPfn);
     }
 
+    /** Describes the PTE at an address, and its page or swap slot. The benchmark compares the text between managers. */
     @Override
     public String describe(int mm, int va) {
         PlainMemory.AddressSpace process = memory.processes.get(mm);

@@ -6,8 +6,9 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The state of {@link PlainKernel} and {@link PlainSwap}: processes, pages and swap slots, all in hash maps. This class
- * looks them up, and frees a page or slot when its last user is gone.
+ * The state of {@link PlainKernel}, the simple memory manager against which the benchmark times the optimised one. It
+ * consists of processes, pages and swap slots, all in hash maps. This class looks them up, and frees a page or slot
+ * when its last user is gone.
  *
  * <p>Everything is identified by a number: {@code mm} is a process, {@code va} a virtual page, {@code pfn} a page frame
  * and {@code slot} a page of the swap device. Looking up something that does not exist throws
@@ -85,31 +86,31 @@ final class PlainMemory {
     }
 
     /**
-     * Removes a page from the swap cache if it is neither mapped, locked nor under writeback, and no swap entry refers
-     * to its slot.
+     * Removes a page from the swap cache if nothing uses it. The page must be unmapped, unlocked and not under
+     * writeback, and no swap entry may refer to its slot. Otherwise this method does nothing.
      */
     void freeSwapCache(int pfn, PlainPage page) {
-        Integer slot = page.slot;
+        Integer slotNumber = page.slot;
         boolean isIdle = page.lock == Lock.NONE && !page.writeback;
-        if (page.mappings == 0 && slot != null && isIdle && slot(slot).users == 0) {
-            // The copy in swap is about to go, so the page holds the only copy of its data.
+        if (page.mappings == 0 && slotNumber != null && isIdle && slot(slotNumber).users == 0) {
+            // The slot is about to be freed. The page then holds the only copy of its data, and so is dirty.
             page.dirty = true;
-            deleteFromSwapCache(pfn, page, slot);
+            deleteFromSwapCache(pfn, page, slotNumber);
         }
     }
 
     /** Separates a page from its slot, and drops the swap cache's reference to the page. */
-    void deleteFromSwapCache(int pfn, PlainPage page, int slot) {
+    void deleteFromSwapCache(int pfn, PlainPage page, int slotNumber) {
         page.slot = null;
-        slot(slot).cachedPfn = null;
-        freeIfUnused(slot);
+        slot(slotNumber).cachedPfn = null;
+        freeIfUnused(slotNumber);
         putPage(pfn, page);
     }
 
-    /** {@code swap_free}: counts one swap entry less for the slot. */
-    void swapFree(int slot) {
-        slot(slot).users--;
-        freeIfUnused(slot);
+    /** Like Linux's {@code swap_free}: notes that one swap entry for the slot is gone, and frees an unused slot. */
+    void swapFree(int slotNumber) {
+        slot(slotNumber).users--;
+        freeIfUnused(slotNumber);
     }
 
     /** Frees a slot and its saved tags if no swap entry, cached page or swap-in uses it. */

@@ -6,8 +6,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The counterpart of {@code struct page} in {@link PlainKernel}, with the page's data and tags. <em>Tags</em> are
  * arm64's memory tags (MTE), four bits for each 16-byte granule of a page.
  *
- * <p>Some fields are checked as in the reference implementation, but the benchmark never sets them: {@link #pins},
- * {@link #writeback}, {@link #lazyFree} and {@link #tagsLocked}.
+ * <p>The benchmark times {@code PlainKernel} against the optimised implementation, so both must make the same checks.
+ * Some fields exist only for these checks, and are never set: {@link #pins}, {@link #writeback}, {@link #lazyFree} and
+ * {@link #tagsLocked}.
  */
 final class PlainPage {
     /** Who holds a page's lock. */
@@ -53,7 +54,7 @@ final class PlainPage {
         tagged = true;
     }
 
-    /** Counts one PTE less for the page. A page without any PTE belongs to no process. */
+    /** Notes that one PTE for the page is gone. With its last PTE, the page also stops being exclusive. */
     void removeMapping() {
         mappings--;
         if (mappings == 0) {

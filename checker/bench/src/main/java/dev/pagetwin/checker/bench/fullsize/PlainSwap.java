@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Swap-out, swap-in and swapoff of {@link PlainKernel}. Each call takes its pages through all stages at once.
+ * Swap-out, swap-in and swapoff for {@link PlainKernel}, the simple memory manager against which the benchmark times
+ * the optimised one. Each method runs to completion, with no I/O to wait for. Where Linux would wait or retry, {@code
+ * require} throws {@link IllegalStateException}.
  *
  * <p>{@code mm} is a process, {@code va} a virtual page, and {@code len} a number of pages. There is no allocator: the
  * caller passes the first of the consecutive free page frames ({@code firstPfn}) or swap slots ({@code firstSlot}) that
@@ -35,13 +37,14 @@ final class PlainSwap {
         for (int i = 0; i < len; i++) {
             Present entry = (Present) memory.entryAt(mm, va + i);
             PlainPage page = memory.page(entry.pfn());
-            addToSwap(entry.pfn(), page, firstSlot + i);
-            unmap(mm, va + i, entry, page, firstSlot + i);
-            writeToSwap(page, firstSlot + i);
+            int slotNumber = firstSlot + i;
+            addToSwap(entry.pfn(), page, slotNumber);
+            unmap(mm, va + i, entry, page, slotNumber);
+            writeToSwap(page, slotNumber);
             // Only the swap cache and reclaim may still hold the page.
             require(page.references == 2 && !page.dirty && !page.writeback);
             page.lock = Lock.NONE;
-            memory.deleteFromSwapCache(entry.pfn(), page, firstSlot + i);
+            memory.deleteFromSwapCache(entry.pfn(), page, slotNumber);
             // Drop reclaim's reference, which is the last one.
             memory.putPage(entry.pfn(), page);
         }
@@ -90,8 +93,8 @@ final class PlainSwap {
     /**
      * Handles a read fault at each page of the range. The page is read directly, and does not enter the swap cache.
      *
-     * @throws IllegalStateException if a page is unreadable, or its slot is shared, in the swap cache, or already being
-     *     read
+     * @throws IllegalStateException if the VMA forbids reading, or if the page's slot is shared by several swap
+     *     entries, has a page in the swap cache, or is already being read
      */
     void swapIn(int mm, int va, int len, int firstPfn) {
         for (int i = 0; i < len; i++) {
@@ -123,6 +126,7 @@ final class PlainSwap {
     /** Installs a read-only PTE for a page that has been swapped in. */
     private void mapSwappedInPage(int mm, int va, int pfn, PlainPage page) {
         PlainVma vma = memory.vmaAt(mm, va);
+        // In a VMA with memory tags, a page that had no saved tags gets tags that are all zero.
         if (vma.mte() && !page.tagged) {
             page.clearTags();
         }
@@ -184,7 +188,7 @@ final class PlainSwap {
         mapSwappedInPage(mm, va, cachedPfn, page);
         memory.swapFree(entry.slot());
         if (slot.users == 0) {
-            // The copy in swap is about to go, so the page holds the only copy of its data.
+            // The slot is about to be freed. The page then holds the only copy of its data, and so is dirty.
             page.dirty = true;
             memory.deleteFromSwapCache(cachedPfn, page, entry.slot());
         }

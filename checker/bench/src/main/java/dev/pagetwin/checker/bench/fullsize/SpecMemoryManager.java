@@ -46,8 +46,11 @@ final class SpecMemoryManager implements MemoryManager {
     /** The number of values that a memory tag (arm64's MTE) can have. */
     private static final int TAGS = 16;
 
+    /** The number of values that a page's data can have. The specification models that data as a single number. */
     private static final int DATA_VALUES = 16;
+
     private static final int PROCESSES = 2;
+
     /** The swap configuration: tags are saved when a page is written, and the swap device is synchronous. */
     private static final Profile PROFILE =
             new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, Profile.Device.SYNC);
@@ -55,6 +58,7 @@ final class SpecMemoryManager implements MemoryManager {
     /** The specification's state. It is immutable, so each step replaces it. */
     private Machine machine;
 
+    /** Boots a machine for a process of this many pages. It has twice as many virtual pages (vas), for mremap. */
     SpecMemoryManager(int pages) {
         machine = Machine.boot(new Bounds(
                 PROCESSES,
@@ -159,7 +163,7 @@ final class SpecMemoryManager implements MemoryManager {
             Pfn page = entry.page();
             // Give the page a slot, replace its PTE with a swap entry, write the page, and free it.
             step(new Reclaim.AddToSwap(page, SlotId.of(firstSlot + i)));
-            step(new Reclaim.Unmap(MmId.of(mm), Va.of(va + i), Op.Alloc.OK, Op.Alloc.OK));
+            step(new Reclaim.Unmap(MmId.of(mm), Va.of(va + i), /* dup= */ Op.Alloc.OK, /* tagalloc= */ Op.Alloc.OK));
             step(new Reclaim.Writeback(page, Op.Alloc.OK));
             step(new Reclaim.Drop(page, /* busy= */ false));
         }

@@ -24,12 +24,12 @@ import net.jqwik.api.state.ActionChain;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Selects the reference implementation for mutation testing. A mutant is a copy with one instruction changed. Mutants
- * are judged by one of two test suites, both of which compare it with the specification: the random runs of pagetwin's
- * own engine, as in {@code ReferenceSearchTest}, or jqwik's action chains (random sequences of operations), as in
- * {@code ImplementationTest}.
+ * Sets up mutation testing of the optimised implementation, also called the reference. A mutant is a copy of the
+ * implementation with one instruction changed, and a test kills the mutant by failing on it. This class supplies the
+ * tests, which all compare the implementation with the specification.
  *
- * @param byChains true for jqwik's chains
+ * @param byChains which test suite to use. If true, jqwik's action chains (random sequences of steps), as in
+ *     {@code ImplementationTest}. If false, the runs of pagetwin's own search engine, as in {@code ReferenceSearchTest}
  */
 record ImplTarget(boolean byChains) implements MutationTarget {
     /** The number of chains, which is jqwik's default number of tries for a property. */
@@ -48,6 +48,7 @@ record ImplTarget(boolean byChains) implements MutationTarget {
     @Override
     public List<Group> groups() {
         if (byChains) {
+            // A design is a variant of the implementation that has its own code for saving tags.
             return List.of(
                     chains("the reference's chains", ImplementationChains.ofReference(), TRIES),
                     chains(
@@ -57,14 +58,15 @@ record ImplTarget(boolean byChains) implements MutationTarget {
         }
         List<Group> groups = new ArrayList<>();
         for (SuitePart part : SuitePart.values()) {
-            groups.add(group(part.text(), part.runs(SuitePart.SEED)));
+            groups.add(engineRuns(part.text(), part.runs(SuitePart.SEED)));
         }
-        groups.add(new Group(
-                "seeded bugs", SeededBugs.ALL.stream().map(ImplTarget::replayOf).toList(), /* isSampled= */ false));
+        // A mutant gets only a sample of the tests of each group above, but all tests of this last group.
+        List<Test> replays = SeededBugs.ALL.stream().map(ImplTarget::replayOf).toList();
+        groups.add(new Group("seeded bugs", replays, /* isSampled= */ false));
         return groups;
     }
 
-    /** A test for each of {@code tries} chains, with the test's number as its random seed. */
+    /** Returns a group of {@code tries} tests. Each test runs one chain, with the test's number as the random seed. */
     private static Group chains(String name, Arbitrary<ActionChain<Twin>> property, int tries) {
         RandomGenerator<ActionChain<Twin>> chains = property.generator(tries);
         List<Test> tests = IntStream.range(0, tries)
@@ -85,23 +87,29 @@ record ImplTarget(boolean byChains) implements MutationTarget {
     }
 
     /**
-     * A test that replays the committed counterexample of a seeded bug (a deliberate mistake in a design). The test
-     * returns null, for a pass, if the bug still shows, and otherwise the bug's id.
+     * Returns a test that replays the saved counterexample of a seeded bug, which is a bug that we have planted on
+     * purpose. The test passes, and returns null, if the bug still has its recorded effect. If a mutant changes that
+     * effect, the test fails, and returns the bug's id.
      */
     private static Test replayOf(SeededBug bug) {
         Counterexample cex = CexFiles.read(bug.file()).counterexample();
-        return () -> new Replay(Run::of).reproducesWithHarm(cex, bug.design(), Designs.reference()) ? null : bug.id();
+        return () -> {
+            boolean hasRecordedEffect = new Replay(Run::of).reproducesWithHarm(cex, bug.design(), Designs.reference());
+            return hasRecordedEffect ? null : bug.id();
+        };
     }
 
-    private static Group group(String name, List<PlannedRun> plans) {
+    /** Returns a group with one test for each planned run of pagetwin's search engine. */
+    private static Group engineRuns(String name, List<PlannedRun> plans) {
         return new Group(
                 name, plans.stream().<Test>map(plan -> () -> findFailure(plan)).toList());
     }
 
-    /** Makes a run of pagetwin's engine, and returns where it failed, or null if it passed. */
+    /** Boots the plan's machine and runs the plan. Returns the failing step and the machine's name, or null. */
     private static @Nullable String findFailure(PlannedRun plan) {
         LiveRun run = new LiveRun(plan.boot(RunObserver.NONE)).limitedTo(plan.maxSteps());
-        // The script chooses the steps, and takes them on the run.
+        // The plan's script chooses the steps and takes them. The invariants are checked only when the states of the
+        // implementation and the specification differ.
         plan.script().accept(run.skippingInvariantsWhileEqual());
         return run.hasFailed()
                 ? "step " + run.ops().size() + " in " + plan.preset().name()

@@ -3,34 +3,37 @@ package dev.pagetwin.checker.bench.mutation;
 import java.util.BitSet;
 
 /**
- * The methods that {@link ProbeWriter} makes the code under test call. They have two jobs:
+ * Watches the code under test during mutation testing. A mutant is a copy of that code with one instruction changed,
+ * and is identified by a number. {@link ProbeWriter} inserts calls of this class's public methods into the bytecode.
+ * These calls have two purposes:
  * <ul>
- *   <li>While a test runs on the original code, they record for each mutant whether its instruction is reached, and
- *       whether the mutant would behave differently there. A mutant then needs only the tests in which it differs.
- *   <li>They count the work and the allocations, and stop a mutant that exceeds its limit (a runaway), such as one with
- *       an endless loop. Unlike a timeout, this gives the same result on every machine.
+ *   <li>While a test runs on the original code, the {@code differs} methods record which mutants would have behaved
+ *       differently. Later, the test needs to run only on those mutants.
+ *   <li>{@link #work} and {@link #allocate} count the cost of a test. They stop a mutant that exceeds a limit, for
+ *       example in an endless loop. Unlike a timeout, this gives the same result on every machine.
  * </ul>
  */
 public final class MutantProbes {
+    // Both arrays are indexed by the mutant's number.
     private static boolean[] reached = {};
     private static boolean[] differing = {};
+
+    // What remains of the two parts of the cost limit. A negative value means that the limit is exceeded.
     private static long workLeft = Long.MAX_VALUE;
     private static long elementsLeft = Long.MAX_VALUE;
 
     private MutantProbes() {}
 
     /**
-     * The cost of a test in the mutated package.
+     * The cost of a test, counting only the package that is mutated.
      *
-     * @param work calls and loop iterations
-     * @param elements the total length of new arrays
+     * @param work the number of method calls and loop iterations
+     * @param elements the total length of all arrays that were allocated
      */
     record Cost(long work, long elements) {
         static final Cost UNLIMITED = new Cost(Long.MAX_VALUE, Long.MAX_VALUE);
 
-        /**
-         * Returns a generous limit for running a test on a mutant. This object is the test's cost on the original code.
-         */
+        /** Given this cost of a test on the original code, returns a generous limit for the same test on a mutant. */
         Cost limitForMutant() {
             return new Cost(2_000_000 + 20 * work, 20_000_000 + 4 * elements);
         }
@@ -60,7 +63,7 @@ public final class MutantProbes {
         return bits(reached);
     }
 
-    /** The mutants whose instruction has run with values for which they may differ. */
+    /** The mutants whose changed instruction might have given another result than the original instruction did. */
     static BitSet differing() {
         return bits(differing);
     }
@@ -94,19 +97,22 @@ public final class MutantProbes {
         throw new AssertionError("the mutant has run away");
     }
 
-    /** Records a mutant that may differ whenever it is reached. The next three methods also look at the operands. */
+    /** Called at the instruction of a mutant that may behave differently whatever the operands are. */
     public static void differs(int mutant) {
         recordHit(mutant, /* differs= */ true);
     }
 
+    /** For a mutant that changes {@code <} to {@code <=}, or the like. It differs only for equal operands. */
     public static void differsIfEqual(int left, int right, int mutant) {
         recordHit(mutant, left == right);
     }
 
+    /** For a mutant that returns the constant {@code right} where the original code returns {@code left}. */
     public static void differsIfUnequal(int left, int right, int mutant) {
         recordHit(mutant, left != right);
     }
 
+    /** For a mutant that returns null where the original code returns {@code value}. */
     public static void differsIfNotNull(Object value, int mutant) {
         recordHit(mutant, value != null);
     }

@@ -33,21 +33,23 @@ final class Mutants {
 
     Mutants(List<String> classNames) {
         this.classNames = classNames;
-        // These drop equivalent mutants, and those of methods that the compiler generates.
+        // PIT's filters drop the mutants that return the same value as the original code, and the mutants in the
+        // methods that the compiler generates for records and enums. The null stands for parameters that are not
+        // needed.
         MutationInterceptor filters = new CompoundMutationInterceptor(List.of(
                 new EquivalentReturnMutationFilter().createInterceptor(null), new RecordFilter(), new EnumFilter()));
         for (String name : classNames) {
             filters.begin(ClassTree.fromBytes(originalClassFile(name)));
             filters.intercept(mutater.findMutations(ClassName.fromString(name)), mutater).stream()
                     .sorted(Comparator.comparing(MutationDetails::getId))
-                    .forEachOrdered(details -> mutants.add(new Mutant(mutants.size(), details)));
+                    .forEachOrdered(details -> mutants.add(new Mutant(/* number= */ mutants.size(), details)));
             filters.end();
         }
     }
 
     /**
-     * The mutants of a package and those below it. The package's unit tests may be on the class path, and are not
-     * mutated.
+     * Finds the mutants of the target's package and its subpackages. Unit tests in these packages are not mutated, even
+     * if they are on the class path.
      */
     static Mutants of(MutationTarget target) {
         List<File> roots = ClassPath.getClassPathElementsAsFiles().stream()
@@ -59,14 +61,15 @@ final class Mutants {
 
     private static boolean isMutated(MutationTarget target, String className) {
         boolean isInPackage = className.startsWith(target.packageName() + ".");
-        return isInPackage && target.includes(className) && !className.endsWith("-info");
+        boolean isPackageOrModuleInfo = className.endsWith("-info");
+        return isInPackage && target.includes(className) && !isPackageOrModuleInfo;
     }
 
     List<String> classNames() {
         return classNames;
     }
 
-    /** All mutants by number. The mutants of one class are neighbours. */
+    /** All mutants, grouped by class. A mutant's number is its index in this list. */
     List<Mutant> all() {
         return mutants;
     }

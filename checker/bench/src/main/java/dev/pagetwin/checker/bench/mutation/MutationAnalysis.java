@@ -29,19 +29,23 @@ import org.jacoco.core.analysis.IBundleCoverage;
 final class MutationAnalysis {
     private final Mutants mutants;
     private final Consumer<Map<String, byte[]>> redefine;
+
+    /** The groups of tests, such as the parts of a test suite, with what the probes have recorded for each test. */
     private final List<RecordedGroup> groups = new ArrayList<>();
 
-    /** @param redefine replaces the code of classes, by name */
+    /** @param redefine replaces the code of loaded classes; its argument maps class names to new class files */
     MutationAnalysis(Mutants mutants, Consumer<Map<String, byte[]>> redefine) {
         this.mutants = mutants;
         this.redefine = redefine;
     }
 
     /**
-     * Runs each test on the original code, and returns the line and branch coverage. Every mutant gets a probe, even if
-     * only some are judged later, so that a mutant's verdict does not depend on which others were chosen.
+     * Runs each test on the original code, and returns the line and branch coverage.
+     *
+     * <p>Every mutant gets a probe, even if only a sample of the mutants is tested later. That way, the result for one
+     * mutant does not depend on which others are in the sample.
      */
-    IBundleCoverage recordTests(Supplier<List<MutationTarget.Group>> plan, Consumer<String> progress)
+    IBundleCoverage recordTests(Supplier<List<MutationTarget.Group>> testGroups, Consumer<String> progress)
             throws IOException, ClassNotFoundException {
         CodeCoverage coverage = new CodeCoverage();
         Map<String, byte[]> probed = new HashMap<>();
@@ -52,7 +56,7 @@ final class MutationAnalysis {
         MutantProbes.startRecording(mutants.all().size());
         MutantProbes.limitTo(MutantProbes.Cost.UNLIMITED);
         redefine.accept(probed);
-        for (MutationTarget.Group group : plan.get()) {
+        for (MutationTarget.Group group : testGroups.get()) {
             progress.accept("recording the " + group.tests().size() + " tests of " + group.name());
             List<RecordedTest> recorded = new ArrayList<>();
             for (MutationTarget.Test test : group.tests()) {
@@ -70,7 +74,7 @@ final class MutationAnalysis {
         return coverage.result();
     }
 
-    /** Tests mutants, class by class. Each gets at most {@code maxRuns} tests of each group. */
+    /** Tests the chosen mutants, class by class. {@code maxRuns} limits a mutant's tests from each sampled group. */
     void testMutants(List<Mutant> chosen, int maxRuns, Consumer<MutantResult> results) {
         Map<String, List<Mutant>> byClass =
                 chosen.stream().collect(Collectors.groupingBy(Mutant::className, TreeMap::new, Collectors.toList()));
@@ -80,8 +84,8 @@ final class MutationAnalysis {
                 results.accept(testMutant(mutant, testsFor(mutant, maxRuns), failedTests));
             }
             restore(List.of(className));
-            // These tests must pass again now. If not, a mutant has corrupted static state, and the later results are
-            // invalid.
+            // The original code is back, so the tests that failed on a mutant must pass again. If one still fails, a
+            // mutant has corrupted static state, which would make all later results invalid.
             for (RecordedTest test : failedTests) {
                 RecordedTest.requirePass("after the mutants of " + className + ", " + test.name(), test.test());
             }
@@ -91,24 +95,27 @@ final class MutationAnalysis {
     /** Runs tests on one mutant until one fails, and adds that test to {@code failedTests}. */
     private MutantResult testMutant(Mutant mutant, List<RecordedTest> tests, Set<RecordedTest> failedTests) {
         if (tests.isEmpty()) {
+            // The mutant differs in no test. Either no test reaches its instruction, or the change has no effect there.
             boolean isReached = groups.stream().anyMatch(group -> group.reaches(mutant));
-            return new MutantResult(mutant, isReached ? Status.NO_DIFFERENCE : Status.NOT_RUN, /* runs= */ 0, "");
+            Status status = isReached ? Status.NO_DIFFERENCE : Status.NOT_RUN;
+            return new MutantResult(mutant, status, /* runs= */ 0, /* evidence= */ "");
         }
         redefine.accept(Map.of(mutant.className(), withCostProbes(mutants.mutatedClassFile(mutant))));
         int runs = 0;
         for (RecordedTest test : tests) {
-            MutantResult result = test.runOnMutant(mutant, ++runs);
+            runs++;
+            MutantResult result = test.runOnMutant(mutant, runs);
             if (!result.status().isSurvivor()) {
                 failedTests.add(test);
                 return result;
             }
         }
-        return new MutantResult(mutant, Status.SURVIVED, runs, "");
+        return new MutantResult(mutant, Status.SURVIVED, runs, /* evidence= */ "");
     }
 
     /**
-     * Interleaves the groups' tests round-robin, since a group that can kill a mutant mostly does so in its first
-     * tests.
+     * Returns the tests to run on a mutant, taking one from each group in turn. If a group can kill the mutant at all,
+     * one of its first tests usually does. So this order finds a kill sooner than finishing one group before the next.
      */
     private List<RecordedTest> testsFor(Mutant mutant, int maxRuns) {
         Deque<Iterator<RecordedTest>> turns = new ArrayDeque<>();
@@ -125,7 +132,8 @@ final class MutationAnalysis {
     }
 
     /**
-     * Puts back the original code, with cost probes, since a mutant in another class can make this code loop for ever.
+     * Puts back the original code of these classes. The code still gets the probes that stop an endless loop, because a
+     * mutant in another class can make even the original code loop for ever.
      */
     private void restore(List<String> classNames) {
         redefine.accept(classNames.stream()

@@ -15,11 +15,17 @@ import org.jacoco.core.analysis.IPackageCoverage;
 import org.jacoco.core.analysis.ISourceFileCoverage;
 
 /**
- * The text report of a mutation analysis: the lines that no test covers, the mutants that no test detected (the
- * survivors), and a table with the coverage and the mutation score of each package.
+ * The text report of a mutation analysis. A mutant is a copy of the code with one instruction changed. It is
+ * <i>killed</i> if a test fails on it, and a <i>survivor</i> if no test notices it. The report has three parts: the
+ * lines that no test covers, the survivors, and a table with the coverage and the share of killed mutants in each
+ * package.
  *
- * @param crashCountsAsKill whether a mutant that throws or exceeds its work limit (a runaway) counts as detected
- *     (killed); if not, the score ignores it
+ * <p>The table counts three kinds of survivor. "Not run" means that no test reaches the changed instruction. "No
+ * difference" means that the change never affects the instruction's result. "Survived" means that it may, but the tests
+ * pass anyway.
+ *
+ * @param crashCountsAsKill whether a mutant that crashes counts as killed; if not, the score ignores it. A mutant
+ *     crashes if it throws an exception or runs away, for example in an endless loop
  */
 record MutationReport(List<MutantResult> results, IBundleCoverage coverage, boolean crashCountsAsKill) {
     private static final String ROW = "%-22s %6s %7s %10s %8s %7s %8s %8s %14s %9s %8s%n";
@@ -29,9 +35,9 @@ record MutationReport(List<MutantResult> results, IBundleCoverage coverage, bool
         return score(results);
     }
 
-    private double score(List<MutantResult> rows) {
-        long killed = count(rows, status -> status == Status.KILLED || (crashCountsAsKill && status.isCrash()));
-        return 100.0 * killed / (killed + count(rows, Status::isSurvivor));
+    private double score(List<MutantResult> mutants) {
+        long killed = count(mutants, status -> status == Status.KILLED || (crashCountsAsKill && status.isCrash()));
+        return 100.0 * killed / (killed + count(mutants, Status::isSurvivor));
     }
 
     void print(PrintStream out) {
@@ -100,28 +106,29 @@ record MutationReport(List<MutantResult> results, IBundleCoverage coverage, bool
         }
     }
 
-    private void printRow(ICoverageNode code, List<MutantResult> rows, PrintStream out) {
+    /** Prints the table row for one package, or for the total. */
+    private void printRow(ICoverageNode code, List<MutantResult> mutants, PrintStream out) {
         out.printf(
                 ROW,
                 shortName(code.getName()),
                 code.getLineCounter().getTotalCount(),
                 percent(100 * code.getLineCounter().getCoveredRatio()),
                 percent(100 * code.getBranchCounter().getCoveredRatio()),
-                rows.size(),
-                count(rows, Status.KILLED::equals),
-                count(rows, Status::isCrash),
-                count(rows, Status.NOT_RUN::equals),
-                count(rows, Status.NO_DIFFERENCE::equals),
-                count(rows, Status.SURVIVED::equals),
-                percent(score(rows)));
+                mutants.size(),
+                count(mutants, Status.KILLED::equals),
+                count(mutants, Status::isCrash),
+                count(mutants, Status.NOT_RUN::equals),
+                count(mutants, Status.NO_DIFFERENCE::equals),
+                count(mutants, Status.SURVIVED::equals),
+                percent(score(mutants)));
     }
 
     static String percent(double value) {
         return Double.isNaN(value) ? "-" : String.format(Locale.ROOT, "%.1f", value);
     }
 
-    private static long count(List<MutantResult> rows, Predicate<Status> counts) {
-        return rows.stream().map(MutantResult::status).filter(counts).count();
+    private static long count(List<MutantResult> mutants, Predicate<Status> condition) {
+        return mutants.stream().map(MutantResult::status).filter(condition).count();
     }
 
     private static String shortName(String path) {

@@ -25,6 +25,10 @@ import picocli.CommandLine.Parameters;
 public final class MutationRun implements Callable<Integer> {
     private static final int MUTANTS_PER_PROGRESS_LINE = 100;
 
+    /**
+     * What to mutate: {@code spec} for the specification, or {@code impl} or {@code chains} for the implementation.
+     * With {@code impl} the tests are pagetwin's own runs, and with {@code chains} they are jqwik's action chains.
+     */
     @Parameters(paramLabel = "TARGET")
     private String targetName;
 
@@ -39,11 +43,11 @@ public final class MutationRun implements Callable<Integer> {
     @Option(names = "--only", split = ",")
     private List<String> only = new ArrayList<>();
 
-    /** The most tests that a mutant gets from each group of tests. */
+    /** The tests come in groups of similar tests. A mutant gets a sample of at most this many from each group. */
     @Option(names = "--runs")
     private int maxRuns = 15;
 
-    /** The lowest mutation score that passes, in per cent. */
+    /** The percentage of the mutants that the tests must detect (the mutation score); 0 for no requirement. */
     @Option(names = "--floor")
     private double floor;
 
@@ -96,6 +100,7 @@ public final class MutationRun implements Callable<Integer> {
         List<Mutant> chosen = chooseMutants(mutants.all());
         printMessage("chose " + chosen.size() + " of " + mutants.all().size() + " mutants");
         MutationAnalysis analysis = new MutationAnalysis(mutants, HotSwap::redefine);
+        // First run each test on the unchanged code, to record which mutants could affect it.
         IBundleCoverage coverage = analysis.recordTests(target::groups, MutationRun::printMessage);
         long recordingMillis = cpuMillis();
 

@@ -9,11 +9,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The {@link Evidence} from comparing a patched kernel with its base (the kernel without the patch), or a kernel with
- * pagetwin's model. A "probe" is a small program that finds out whether a kernel has a feature, such as zswap.
+ * The kinds of {@link Evidence} that come from a comparison. Most compare a patched kernel with its base, the kernel
+ * without the patch. The last kind compares a kernel with pagetwin's model.
+ *
+ * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
+ * {@code test()} is the name of the result, and {@code message()} its one line of text.
  */
 public sealed interface ComparisonEvidence extends Evidence {
-    /** The features that only one of two kernels has. */
+    /**
+     * Returns a record for each feature, such as zswap, that only one of the two kernels has. Each feature was tried
+     * out by a small program, its <i>probe</i>.
+     */
     static List<Evidence> ofFeatures(Capabilities base, Capabilities patched) {
         List<Evidence> differences = new ArrayList<>();
         patched.missing().forEach((feature, reason) -> {
@@ -29,7 +35,11 @@ public sealed interface ComparisonEvidence extends Evidence {
         return differences;
     }
 
-    /** The probe of a feature works only on the base. */
+    /**
+     * The probe of a feature works only on the base.
+     *
+     * @param withPatch why the probe does not work on the patched kernel
+     */
     record LostFeature(Feature feature, Capabilities.Reason withPatch) implements ComparisonEvidence {
         /** Whether a call of the probe fails with the patch, as opposed to succeeding without an effect. */
         boolean callFails() {
@@ -47,7 +57,11 @@ public sealed interface ComparisonEvidence extends Evidence {
         }
     }
 
-    /** The probe of a feature works only with the patch. */
+    /**
+     * The probe of a feature works only with the patch.
+     *
+     * @param onBase why the probe does not work on the base
+     */
     record GainedFeature(Feature feature, Capabilities.Reason onBase) implements ComparisonEvidence {
         /** Whether the base has the feature, but refuses the probe's request on purpose. */
         boolean wasForbidden() {
@@ -65,7 +79,13 @@ public sealed interface ComparisonEvidence extends Evidence {
         }
     }
 
-    /** A confirmed difference between base and patch that the specification allows. */
+    /**
+     * The base and the patched kernel behave differently, and the specification allows both behaviours.
+     *
+     * @param signature a short text that identifies this difference across runs
+     * @param noFunctionalChange whether the user has passed {@code --no-functional-change}, which forbids any
+     *     difference
+     */
     record BehaviourChange(String test, String difference, String signature, boolean noFunctionalChange)
             implements ComparisonEvidence {
 
@@ -81,8 +101,11 @@ public sealed interface ComparisonEvidence extends Evidence {
     }
 
     /**
-     * {@code --no-functional-change} could not be checked. There is no base, or no call was compared with it, or all
-     * differences are withheld because they may show a security bug.
+     * The user has passed {@code --no-functional-change}, which claims that the patch changes no behaviour, but the
+     * claim could not be checked. Either there is no base, or no call was compared with the base, or the differences
+     * must stay secret because they may reveal a security bug.
+     *
+     * @param comparedTransitions how many transitions were compared. A transition is one call, made in one state
      */
     record IncompleteComparison(boolean hasBase, long comparedTransitions) implements ComparisonEvidence {
 
@@ -103,11 +126,14 @@ public sealed interface ComparisonEvidence extends Evidence {
     }
 
     /**
-     * The result of {@code linux conform}, which makes the same calls on Linux and in the model. A "limit" is a
-     * documented way in which the model differs from Linux.
+     * The result of {@code linux conform}, which makes the same calls on Linux and in the model. The known differences
+     * between the two are documented as <i>limits</i> of the model.
      *
-     * @param unexplainedDifferences the differences that no limit explains
-     * @param staleLimits the limits that Linux did not show
+     * @param release the version of Linux
+     * @param unexplainedDifferences the differences that were found but are not documented
+     * @param staleLimits the differences that are documented but were not found
+     * @param calls how many calls were compared
+     * @param limits how many limits are documented
      */
     record ModelComparison(
             String release,

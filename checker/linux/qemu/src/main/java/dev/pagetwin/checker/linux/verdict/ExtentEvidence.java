@@ -13,20 +13,36 @@ import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import java.util.List;
 
-/** The {@link Evidence} on how much a run has tested. A run without failures passes only if that is enough. */
+/**
+ * The kinds of {@link Evidence} that say how much of a kernel was tested. A run that finds no failure passes only if it
+ * has tested enough.
+ *
+ * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
+ * {@code test()} is the name of the result, and {@code message()} its one line of text.
+ */
 public sealed interface ExtentEvidence extends Evidence {
     /**
-     * The counts of a search that has found no new failure.
+     * How much a search has tested, if it has found no new failure. A search generates test programs, and runs them on
+     * the kernel. A program is <i>abandoned</i> if it ends early, so that it neither passes nor fails.
      *
-     * @param judgedTests the tests that ran to a verdict
-     * @param abandonedPrograms how many programs have ended early, without a verdict
-     * @param onlyReplays whether the search only replayed counterexamples, of which there may be few
+     * @param judgedTests the number of tests that the search has run to a verdict
+     * @param programs the number of programs that were run, including those that were abandoned
+     * @param onlyReplays whether the search has only replayed saved counterexamples. There may be few such files, so a
+     *     single test is then enough
      */
     record SearchExtent(long judgedTests, long programs, long abandonedPrograms, boolean onlyReplays)
             implements ExtentEvidence {
         static final int MIN_TESTS = 100;
 
+        /**
+         * Adds up the counts of a finished search.
+         *
+         * @param corpus the record of what the search has run
+         * @param strategyRows the statistics of each strategy, which is one way of generating tests
+         */
         public static SearchExtent of(Corpus corpus, List<Scheduler.Row> strategyRows) {
+            // There are two kinds of program. Random programs are only counted. The others are listed as transitions:
+            // such a program leads to a known state, and tries one more call there.
             Statistics counts = corpus.total().statistics();
             List<Transition> transitions = corpus.transitions();
             long abandonedTransitions = transitions.stream()
@@ -34,9 +50,11 @@ public sealed interface ExtentEvidence extends Evidence {
                     .count();
             long testsRun = strategyRows.stream().mapToLong(Scheduler.Row::run).sum();
             long programs = transitions.size() + counts.get(Counter.RANDOM_PROGRAMS);
-            long abandonedPrograms = abandonedTransitions + counts.sum(CounterGroup.ABANDONED);
+            long abandonedRandomPrograms = counts.sum(CounterGroup.ABANDONED);
+            long abandonedPrograms = abandonedTransitions + abandonedRandomPrograms;
             boolean onlyReplays = strategyRows.stream().allMatch(row -> row.strategy() == Strategy.REPLAY);
-            return new SearchExtent(testsRun - abandonedTransitions, programs, abandonedPrograms, onlyReplays);
+            long judgedTests = testsRun - abandonedTransitions;
+            return new SearchExtent(judgedTests, programs, abandonedPrograms, onlyReplays);
         }
 
         boolean hasTooFewTests() {
@@ -59,7 +77,7 @@ public sealed interface ExtentEvidence extends Evidence {
         }
     }
 
-    /** Every test of a session was skipped. */
+    /** Every test of the run was skipped. */
     record OnlySkips() implements ExtentEvidence {
 
         @Override
@@ -73,7 +91,12 @@ public sealed interface ExtentEvidence extends Evidence {
         }
     }
 
-    /** The changed lines that have run, and the share that the user requires. */
+    /**
+     * How well the tests have covered the lines that the patch changes.
+     *
+     * @param gate the coverage that the user requires, as a percentage given with {@code --fail-under}
+     * @param report which of the changed lines have run
+     */
     record LineCoverage(CoverageGate gate, CoverageReport report) implements ExtentEvidence {
         boolean fallsShort() {
             return gate.whyTooLow(report) != null;

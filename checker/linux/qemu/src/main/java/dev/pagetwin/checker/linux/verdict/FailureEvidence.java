@@ -7,12 +7,19 @@ import dev.pagetwin.checker.linux.triage.Judgement;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 
-/** The {@link Evidence} about failures of test programs. "The base" is the kernel without the patch under test. */
+/**
+ * The kinds of {@link Evidence} about failures of test programs. The <i>base</i> is the kernel without the patch under
+ * test. A <i>signature</i> is a short text that identifies a bug across runs, such as {@code lost data with fork}.
+ *
+ * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
+ * {@code test()} is the name of the result, and {@code message()} its one line of text.
+ */
 public sealed interface FailureEvidence extends Evidence {
     /**
-     * A failure that triage has repeated, shrunk and tried on the base.
+     * A failure that has been through triage. Triage repeats the failing program, shrinks it and tries it on the base.
+     * It then judges the failure as new, known or unconfirmed.
      *
-     * @param withheld whether it may be a security bug, so that only its title may be shown
+     * @param withheld whether the report must show only the failure's title, because it may be a security bug
      */
     record TriagedFailure(String test, Bug bug, boolean hasBase, boolean withheld) implements FailureEvidence {
         /** What triage has concluded, to be appended to the message. Empty for a failure that is plainly new. */
@@ -24,6 +31,7 @@ public sealed interface FailureEvidence extends Evidence {
                 return "; not confirmed" + (hasBase ? " as new" : "") + ": "
                         + unconfirmed.why().text();
             }
+            // The failure is new. But the same program may also expose a security bug of the base.
             if (bug.harmsBase()) {
                 return "; the base has another bug on this program";
             }
@@ -38,15 +46,16 @@ public sealed interface FailureEvidence extends Evidence {
 
         @Override
         public TestResult addDetails(TestResult result) {
-            return result.withSignature(
-                    withheld ? bug.signature().title() : bug.signature().toString(),
-                    bug.signature().title());
+            // A full signature also names the calls that trigger the bug, so a withheld failure gets only the title.
+            String title = bug.signature().title();
+            return result.withSignature(withheld ? title : bug.signature().toString(), title);
         }
     }
 
     /**
-     * A run of a litmus test has met a new bug. The bug has its own result with the same signature, so that the two
-     * results count as a single failure.
+     * A new bug has shown up while a litmus test ran. A litmus test is a short list of calls with expected outcomes.
+     * The bug is also reported separately. Both results have the same signature, so that they count as a single
+     * failure.
      */
     record BugInLitmusTest(String test, Bug bug, String signature) implements FailureEvidence {
 
@@ -74,6 +83,7 @@ public sealed interface FailureEvidence extends Evidence {
             return "no working base to compare with: " + failure.message();
         }
 
+        /** Copies the details of the original failure, including its counterexample file and its HTML report. */
         @Override
         public TestResult addDetails(TestResult result) {
             TestResult detailed = result.withSignature(failure.signature()).withDetail(failure.detail());

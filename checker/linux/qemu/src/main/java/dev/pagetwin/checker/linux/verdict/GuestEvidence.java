@@ -10,9 +10,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The {@link Evidence} about a kernel or QEMU that needs no test program: from the boot, and from the probes that find
- * out which features the kernel has. The "executor" is our init process in the guest, which makes the calls. "The base"
- * is the kernel without the patch under test.
+ * The kinds of {@link Evidence} about the QEMU guest itself rather than about a test program: whether the kernel boots,
+ * which features it has, and whether QEMU works. The <i>base</i> is the kernel without the patch under test.
+ *
+ * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
+ * {@code test()} is the name of the result, and {@code message()} its one line of text.
  */
 public sealed interface GuestEvidence extends Evidence {
     /** The kernel has crashed with no program running. */
@@ -35,14 +37,20 @@ public sealed interface GuestEvidence extends Evidence {
     }
 
     /**
-     * The executor's requests at boot, such as writes to sysfs, that fail only with the patch. The list is never empty.
+     * Some requests that our init process makes at boot, such as writes to sysfs, fail only with the patch. That
+     * process is called the <i>executor</i>, because it later executes the test programs.
+     *
+     * @param errors the failed requests; never empty
      */
     record BootRegression(List<ExecutorError> errors) implements GuestEvidence {
         boolean onlyFilesAreMissing() {
             return errors.stream().allMatch(ExecutorError::isMissingFile);
         }
 
-        /** The likely cause of the other errors: the first error that is not just a missing file. */
+        /**
+         * The error to report first, as the likely cause of the others. This is the first error that is not about a
+         * missing file or, if all are, simply the first.
+         */
         private ExecutorError likelyCause() {
             return errors.stream()
                     .filter(error -> !error.isMissingFile())
@@ -84,7 +92,11 @@ public sealed interface GuestEvidence extends Evidence {
         }
     }
 
-    /** QEMU or the executor has failed. Ctrl-C in a terminal also ends QEMU. */
+    /**
+     * QEMU or the executor has failed.
+     *
+     * @param interrupted whether the user has interrupted the run. Ctrl-C also kills QEMU, which then seems to fail
+     */
     record GuestError(String test, GuestException error, boolean interrupted) implements GuestEvidence {
 
         @Override
@@ -93,7 +105,10 @@ public sealed interface GuestEvidence extends Evidence {
         }
     }
 
-    /** The result of the probes for swap and MTE. */
+    /**
+     * Whether the kernel has swap and MTE, which most tests need. Each feature was tried out by a small program, its
+     * <i>probe</i>.
+     */
     record Prerequisites(Capabilities kernel) implements GuestEvidence {
         private static final List<Feature> SWAP_DEVICES = List.of(Feature.ZRAM, Feature.BRD, Feature.LOOP);
 
@@ -112,9 +127,10 @@ public sealed interface GuestEvidence extends Evidence {
 
         @Override
         public String message() {
-            // If a probe did not finish, the kernel may well have the feature. So say that first.
-            List<Feature> inQuestion = hasSwapDevice() ? List.of(Feature.MTE) : SWAP_DEVICES;
-            for (Feature feature : inQuestion) {
+            // A feature also counts as missing if its probe did not finish, although the kernel may well have it. So
+            // check for that case before saying that the kernel lacks a swap device or MTE.
+            List<Feature> possiblyMissing = hasSwapDevice() ? List.of(Feature.MTE) : SWAP_DEVICES;
+            for (Feature feature : possiblyMissing) {
                 Capabilities.Reason reason = kernel.missing().get(feature);
                 if (reason != null && reason.cause() == Capabilities.Reason.Cause.UNFINISHED) {
                     return "the probe of " + feature.text() + " did not complete: " + reason;
@@ -137,7 +153,7 @@ public sealed interface GuestEvidence extends Evidence {
         }
     }
 
-    /** The base has booted, but during the probes it crashed or QEMU failed. */
+    /** The features of the base are unknown. It has booted, but it crashed or QEMU failed while the probes ran. */
     record UnprobedBase(RuntimeException error) implements GuestEvidence {
 
         @Override

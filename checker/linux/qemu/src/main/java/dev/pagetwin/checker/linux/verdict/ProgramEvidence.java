@@ -9,16 +9,23 @@ import dev.pagetwin.checker.linux.triage.TestOutput;
 import java.util.Set;
 
 /**
- * The {@link Evidence} from a user's C program or a kernel selftest. Such a program runs at several start times, which
- * vary its timing, on the kernel under test and on the base (the kernel without the patch).
+ * The kinds of {@link Evidence} from running a user's C program or a kernel selftest. The program runs on the patched
+ * kernel and on its <i>base</i>, the kernel without the patch. To vary its timing, it is started several times, each
+ * time with a different delay after the boot.
+ *
+ * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
+ * {@code test()} is the name of the result, and {@code message()} its one line of text.
  */
 public sealed interface ProgramEvidence extends Evidence {
     /**
-     * A problem of a program. Either the kernel has failed while it ran, or the program itself reports a failure; then
+     * Something has gone wrong while the program ran. There are two cases. If the kernel has failed, for example by
+     * crashing, {@code problem.failure()} describes how. If the program itself reports a failed test case,
      * {@code problem.failure()} is null.
      *
-     * @param isSelftestOfBase whether the program is a selftest that the base has too
-     * @param knownSignatures the signatures of the known failures of a kernel without a base
+     * @param runs the program's first run on each kernel: {@code run()} with the patch, and {@code onBase()} without
+     * @param isSelftestOfBase whether the program is a selftest that already existed before the patch
+     * @param knownSignatures the failures that the kernel is known to have, each as its signature (a short text that
+     *     identifies it). Empty if there is a base, since the base then shows what is known
      */
     record ProgramProblem(
             String test,
@@ -27,25 +34,26 @@ public sealed interface ProgramEvidence extends Evidence {
             boolean isSelftestOfBase,
             Set<String> knownSignatures)
             implements ProgramEvidence {
-        /** Whether the base has the same problem, and that clears the patch. */
+        /** Whether the patch is cleared, because the base has the same problem and the program has run to its end. */
         boolean isExcusedByBase() {
-            // The test of a new interface fails on the base in any case, so that excuses nothing.
+            // A new test may use an interface that the patch adds. It then fails on the base anyway, which does not
+            // excuse its failure with the patch.
             boolean newTestFails = problem.failure() == null && !isSelftestOfBase;
-            return problem.blame() == ProgramJudgement.Blame.KNOWN
-                    && !newTestFails
-                    && runs.run().hasEnded();
+            boolean baseHasProblemToo = problem.blame() == ProgramJudgement.Blame.KNOWN;
+            return baseHasProblemToo && !newTestFails && runs.run().hasEnded();
         }
 
-        /** Whether the runs do not show that the problem is new. */
+        /** Whether the runs fall short of showing that the patch causes the problem. */
         boolean isUnattributed() {
             return problem.blame() != ProgramJudgement.Blame.NEW;
         }
 
-        /** Whether an existing selftest reports a failure, and there is no base to show if it always did. */
+        /** Whether an existing selftest reports a failure, and there is no base to tell whether it failed before. */
         boolean isOldTestWithoutBase() {
             return isSelftestOfBase && problem.failure() == null && runs.onBase() == null;
         }
 
+        /** Whether the problem is on the list of the kernel's known failures. */
         boolean isListed() {
             return knownSignatures.contains(signature());
         }
@@ -62,6 +70,8 @@ public sealed interface ProgramEvidence extends Evidence {
                 case UNSTEADY -> "; it depends on the start time";
                 case UNCOMPARED -> "; the program does not finish on the base";
             };
+            // A failure of the kernel may be a security bug. If so, publicText gives only its name, and addDetails
+            // withholds its explanation.
             return runs.publicText(problem) + doubt;
         }
 
@@ -73,8 +83,9 @@ public sealed interface ProgramEvidence extends Evidence {
         }
     }
 
-    /** How a program has ended, apart from its problems. */
+    /** How a program's run has ended. Any problems during the run are reported separately. */
     record ProgramEnd(String test, Execution run) implements ProgramEvidence {
+        /** Whether the run was stopped because it had used up a budget. {@code exceededLimit()} names that budget. */
         public boolean reachedLimit() {
             return !run.exceededLimit().isEmpty();
         }

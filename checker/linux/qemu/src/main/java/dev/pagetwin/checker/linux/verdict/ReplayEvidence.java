@@ -8,18 +8,27 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Observations of {@code replay} and {@code shrink}. A replay that diverges goes to triage instead. */
+/**
+ * The kinds of {@link Evidence} from the commands {@code replay} and {@code shrink}, which run a counterexample file on
+ * a kernel. A replay in which the kernel fails is not described here, but reported like any other failure.
+ *
+ * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
+ * {@code test()} is the name of the result, and {@code message()} its one line of text.
+ */
 public sealed interface ReplayEvidence extends Evidence {
-    /** The replay of a counterexample. The message says what was tested, or what stood in the way. */
+    /** A counterexample was replayed without a failure. The message says what was tested, or why it could not be. */
     record ReplayedFile(String test, ReplayEnd end, String message) implements ReplayEvidence {}
 
     /**
      * The replay of a file that records a behaviour change: a value that differed between the patched kernel and its
      * base, the kernel without the patch.
      *
-     * @param testedValue the value on the kernel under test; null if the program has ended early
-     * @param baseValue the value on the base, likewise; equal to {@code now} if there is no base
-     * @param noFunctionalChange whether {@code --no-functional-change} is given
+     * @param recorded the change as the file describes it
+     * @param testedValue the value on the kernel under test; null if the program has ended early there
+     * @param baseValue the value on the base; null if the program has ended early there. Equal to {@code testedValue}
+     *     if there is no base
+     * @param noFunctionalChange whether the user has passed {@code --no-functional-change}, which forbids any
+     *     difference
      */
     record ReplayedChange(
             String test,
@@ -55,7 +64,7 @@ public sealed interface ReplayEvidence extends Evidence {
         }
     }
 
-    /** The input of {@code shrink} shows no failure. */
+    /** {@code shrink} has nothing to do, because its input file does not fail on this kernel. */
     record NothingToShrink(ReplayedFile replay) implements ReplayEvidence {
 
         @Override
@@ -69,7 +78,11 @@ public sealed interface ReplayEvidence extends Evidence {
         }
     }
 
-    /** The output of {@code shrink}. */
+    /**
+     * {@code shrink} has reduced a program from {@code callsBefore} calls to {@code calls}.
+     *
+     * @param written whether the result could be saved in {@code file}
+     */
     record ShrunkFile(Path file, int calls, int callsBefore, boolean written) implements ReplayEvidence {
 
         @Override

@@ -6,9 +6,15 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.series.patch.OrderingChange;
 import java.util.List;
 
-/** The {@link Evidence} that arises only for a series that changes locking or memory ordering. */
+/**
+ * The kinds of {@link Evidence} that arise only for a patch series that changes locking or memory ordering. To check
+ * changed locking, pagetwin builds the kernel once more, with lockdep enabled.
+ *
+ * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
+ * {@code test()} is the name of the result, and {@code message()} its one line of text.
+ */
 public sealed interface SeriesEvidence extends Evidence {
-    /** With lockdep the base compiles, and the series does not. */
+    /** With lockdep enabled, the kernel compiles without the series, but not with it. */
     record LockdepCompileError(List<String> compilerOutput) implements SeriesEvidence {
 
         @Override
@@ -27,7 +33,11 @@ public sealed interface SeriesEvidence extends Evidence {
         }
     }
 
-    /** An interrupt or a limit of the machine has ended the build with lockdep. */
+    /**
+     * The build with lockdep did not finish, because it was interrupted or hit a limit of the host machine.
+     *
+     * @param limit the exception that has ended the build
+     */
     record LockdepBuildStopped(Unsupported limit) implements SeriesEvidence {
 
         @Override

@@ -42,21 +42,28 @@ import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepCompileError;
 import java.util.List;
 
 /**
- * Decides the verdict of each observation ({@link Evidence}) of a run on a kernel. No other class chooses a verdict.
- * {@code checker/linux/docs/verdicts.md} shows the same rows to users.
+ * Gives a verdict (PASS, FAIL, SKIP or INCONCLUSIVE) to each observation that was made while testing a kernel. An
+ * observation is an {@link Evidence} record, such as {@code BootCrash}. No other class chooses a verdict. The whole run
+ * gets the worst of these verdicts.
  *
- * <p>A row reads {@code when(class of evidence, condition in words, predicate).then(verdict, reason)}. The first row
- * that matches decides. The last row of each class has no condition, and is written {@code otherwise}, or
- * {@code always} if the class has no other row. {@code thenKnown} marks a failure that is reported, but does not fail
- * the run. A run has the worst verdict of its results.
+ * <p>The rules form a table, in which the first matching row decides. A row has one of three forms:
+ * <ul>
+ *   <li>{@code when(class, condition in words, predicate)} matches the records of a class that satisfy the predicate;
+ *   <li>{@code otherwise(class)} matches the remaining records of that class;
+ *   <li>{@code always(class)} is the only row of its class.
+ * </ul>
  *
- * <p>In the rows, the <i>base</i> is the kernel without the patch series under test, a <i>baseline</i> is a file that
- * lists known failures, and a <i>probe</i> is a program that tests whether the kernel has a feature.
+ * <p>A row ends with {@code then(verdict, reason)}, or with {@code thenKnown(reason)} for a failure that is reported
+ * but does not fail the run. The strings are printed for users in {@code checker/linux/docs/verdicts.md}.
+ *
+ * <p>In the rows, the <i>base</i> is the kernel without the patch series under test. A <i>baseline</i> is something
+ * else: a file that lists known failures.
  */
 public final class VerdictTable {
     static final List<VerdictRow> ROWS = List.of(
-            // The boot and the probes
+            // The boot, and the probes. A probe is a small program that tests whether the kernel has a feature.
             always(BootCrash.class).then(FAIL, "A kernel must boot."),
+            // A crash at boot has kept the tests from running.
             always(TestsPrevented.class)
                     .then(INCONCLUSIVE, "A baseline may accept a crash at boot, but nothing was tested."),
             // A BootRegression is a request at boot, such as a write to a sysfs file, that works only on the base.
@@ -74,7 +81,8 @@ public final class VerdictTable {
             always(UnmetNeeds.class).then(SKIP, "A kernel need not have every feature."),
             // The features of the base could not be determined.
             always(UnprobedBase.class).then(INCONCLUSIVE, "A lost feature would go unnoticed."),
-            // Failures of test programs
+            // Failures of test programs. Triage repeats a failure and tries it on the base. Its rules excuse a failure
+            // that the base has too, or that the baseline lists.
             when(
                             TriagedFailure.class,
                             "a rule of triage excuses it",
@@ -88,11 +96,12 @@ public final class VerdictTable {
             when(TriagedFailure.class, "there is a base", TriagedFailure::hasBase)
                     .then(INCONCLUSIVE, "Nothing shows that the patch is the cause."),
             otherwise(TriagedFailure.class).then(FAIL, "The kernel has failed, even if only once."),
+            // A litmus test is a short list of calls with expected outcomes. While it ran, one of the general checks
+            // (the oracles) has found a bug, such as a crash.
             always(BugInLitmusTest.class).then(FAIL, "The oracles apply whatever the test claims."),
             always(FailureWithoutBase.class).then(INCONCLUSIVE, "The failure may be older than the series."),
             always(FixedFailure.class).then(PASS, "Only the base fails."),
-            // Differences from the base, or from pagetwin's model. A limit is a documented difference between the model
-            // and Linux.
+            // Differences from the base. The option --no-functional-change claims that there are none.
             when(LostFeature.class, "a call of the probe fails", LostFeature::callFails)
                     .then(FAIL, "The tests that need the feature would only be skipped."),
             otherwise(LostFeature.class).then(INCONCLUSIVE, "A call that now does nothing may be a new policy."),
@@ -104,6 +113,8 @@ public final class VerdictTable {
             otherwise(BehaviourChange.class).then(PASS, "The specification allows both behaviours."),
             always(IncompleteComparison.class)
                     .then(INCONCLUSIVE, "The claim of --no-functional-change was not checked."),
+            // Differences between Linux and pagetwin's model. The known differences are listed as the model's "limits".
+            // A limit is stale if Linux no longer shows that difference.
             when(
                             ModelComparison.class,
                             "no limit explains a difference",
@@ -115,7 +126,7 @@ public final class VerdictTable {
                             model -> !model.staleLimits().isEmpty())
                     .then(FAIL, "A stale limit could hide a later difference."),
             otherwise(ModelComparison.class).then(PASS, "Each difference is a listed limit."),
-            // Whether enough was tested
+            // Whether enough was tested. A search needs MIN_TESTS tests, or just one if it only replays saved files.
             when(
                             SearchExtent.class,
                             "fewer than " + SearchExtent.MIN_TESTS + " tests were judged (none, for replays alone)",
@@ -126,15 +137,18 @@ public final class VerdictTable {
             otherwise(SearchExtent.class).then(PASS, "The search found no new failure."),
             // Every test was skipped. Changed lines may still have run while the kernel booted.
             always(OnlySkips.class).then(INCONCLUSIVE, "Lines that ran at boot do not make a test."),
+            // The coverage gate requires that a percentage of the changed lines has run, as set by --fail-under.
             when(LineCoverage.class, "the coverage gate finds a shortfall", LineCoverage::fallsShort)
                     .then(INCONCLUSIVE, "Code that did not run was not tested."),
             otherwise(LineCoverage.class).then(PASS, "Enough changed lines ran for --fail-under."),
-            // The commands replay and shrink
+            // The commands replay and shrink, which run a counterexample file
             when(ReplayedFile.class, "every call ran as specified", file -> file.end() == ReplayEnd.COMPLETED)
                     .then(PASS, "The kernel does not show this bug."),
             when(ReplayedFile.class, "the kernel cannot run the file", file -> file.end() == ReplayEnd.NOT_APPLICABLE)
                     .then(SKIP, "The report names the obstacle."),
             otherwise(ReplayedFile.class).then(INCONCLUSIVE, "The program ended early."),
+            // A ReplayedChange comes from a file that records a value in which the base and the patched kernel
+            // differed.
             when(ReplayedChange.class, "the program ended early", ReplayedChange::endedEarly)
                     .then(INCONCLUSIVE, "The value was not read."),
             when(
@@ -152,7 +166,9 @@ public final class VerdictTable {
             when(ShrunkFile.class, "it was written", ShrunkFile::written)
                     .then(PASS, "It fails from the initial state."),
             otherwise(ShrunkFile.class).then(INCONCLUSIVE, "The result is lost."),
-            // The user's programs and selftests
+            // The user's C programs and the kernel's selftests. A problem is either a failure of the kernel, or a
+            // "complaint": a failed test case that the program itself reports. A program is started at several
+            // different times after the boot, to vary its timing.
             when(
                             ProgramProblem.class,
                             "the base has it, the program ended, and it is no complaint of a new test",
@@ -182,6 +198,7 @@ public final class VerdictTable {
             // Series that change locking or memory ordering
             always(LockdepCompileError.class).then(FAIL, "The base builds with the same config."),
             always(LockdepBuildStopped.class).then(INCONCLUSIVE, "The changed locking was not checked."),
+            // QEMU cannot test changed memory barriers. The last line of the report warns of that.
             always(ChangedOrdering.class)
                     .then(SKIP, "The guest shows no weak memory ordering. The last line says so."));
 

@@ -10,15 +10,22 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 /**
  * Writes the C statements with which a {@link ShortReproducer} configures the kernel, such as
  * {@code CHECK(setting("/sys/kernel/mm/transparent_hugepage/enabled", "always"));}.
+ *
+ * <p>Most settings come from the failing program's <i>setup</i>, a pseudo-call whose arguments configure the kernel. A
+ * later call of the type {@code THP} can change which sizes of transparent huge pages are enabled.
  */
 final class SettingStatements {
     private static final String THP_DIRECTORY = "/sys/kernel/mm/transparent_hugepage/";
 
+    /** The counterexample that the reproducer is made from. */
     private final KernelCex cex;
+
     private final Program program;
+
+    /** Collects the statements. */
     private final CStatements body;
 
-    /** The latest call that has chosen the enabled THP sizes. The initial value enables no size. */
+    /** The setup or THP call whose sizes the statements so far have enabled. At first, no size is enabled. */
     private Call currentThp = Call.of(CallType.THP);
 
     SettingStatements(KernelCex cex, CStatements body) {
@@ -39,7 +46,7 @@ final class SettingStatements {
         addThpSettings(program.setup());
     }
 
-    /** Adds the sysfs writes that change the enabled THP sizes to those of a call. */
+    /** Adds the sysfs writes that enable exactly the THP sizes of {@code wanted}, which is the setup or a THP call. */
     void addThpSettings(Call wanted) {
         // A PMD maps as many pages as one page table has entries, and an entry has the size of a long.
         int pmdOrder = Integer.numberOfTrailingZeros(cex.pageSize() / Long.BYTES);
@@ -69,6 +76,7 @@ final class SettingStatements {
             String off = isPmdOrder ? "madvise" : "never";
             addUnlessSetByUser(directory + "enabled", isEnabled ? "always" : off);
         }
+        // Arg.MAP asks for a mapping other than plain anonymous memory.
         boolean mayMapShmem = program.uses(Arg.MAP);
         if (mayMapShmem) {
             String off = isPmdOrder ? "advise" : "never";

@@ -16,28 +16,34 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A counterexample as a short, ordinary C program. It prints KTAP, and exits as a kernel selftest does: with 0, 1, or 4
- * for SKIP.
+ * A counterexample as a short, ordinary C program. Like a kernel selftest, the program prints KTAP, and exits with 0
+ * (pass), 1 (fail) or 4 (skip).
  *
- * <p>{@link MainFunction} and {@link ParentCheck} write the statements. {@link CTemplates} then picks the
- * <i>helpers</i> that these need from {@code helpers.txt}. Besides definitions, the helpers have marked lines, which
- * this class moves to their places in the file.
+ * <p>{@link MainFunction} writes the statements that make the counterexample's calls. Some failures, such as a leak,
+ * need a parent process that forks children to make the calls and then checks the kernel. {@link ParentCheck} writes
+ * the parent's statements.
  *
- * @param arguments the command line that lets it configure the system; {@link #DEVICE} stands for the swap device
+ * <p>The statements use <i>helpers</i>: C functions and macros that {@link CTemplates} picks from {@code helpers.txt}.
+ * A helper's text may contain lines that belong elsewhere in the C file. Such a line starts with a mark, and this class
+ * moves it. For example, {@code -> setbuf(stdout, NULL);} goes to the top of {@code main()}.
+ *
+ * @param source the text of the C file
+ * @param arguments the command-line arguments with which to run the program; {@link #DEVICE} is a placeholder for the
+ *     path of the swap device
  */
 record ShortReproducer(String source, List<String> arguments) {
     private static final String DEVICE = "SWAP_DEVICE";
 
-    /** Marks a helper's paragraph for the first comment. */
+    /** Marks a paragraph for the comment at the top of the C file. */
     private static final String COMMENT_MARK = "-- ";
 
-    /** Marks a helper's statement for the top of {@code main()}. */
+    /** Marks a statement for the top of {@code main()}. */
     private static final String MAIN_MARK = "-> ";
 
-    /** Marks a helper's statement for each process that begins the calls. */
+    /** Marks a statement that goes directly before the calls. If a parent forks children, each child runs it. */
     private static final String PROCESS_MARK = "=> ";
 
-    /** A line of the helpers that goes elsewhere: an include, or a line with one of the three marks above. */
+    /** Matches a line of a helper that this class moves: an include, or a line with one of the three marks above. */
     private static final String MOVED_LINE = "(?m)^(#include|->|=>|--) .*\n";
 
     /** The width of comments and statements. It leaves room for three tabs in 100 columns. */
@@ -46,13 +52,16 @@ record ShortReproducer(String source, List<String> arguments) {
     /**
      * Translates a counterexample.
      *
-     * @param runner has the kernel that fails, and shows which calls succeed there
+     * @param runner runs the program on the failing kernel, to find out which of its calls succeed there
      * @throws NoShortReproducer if an ordinary program cannot cause or see the failure
      */
     static ShortReproducer of(KernelCex found, Runner runner) throws NoShortReproducer {
-        if (!found.finding().earlier().isEmpty()) {
+        boolean needsEarlierProgramsInSameBoot = !found.finding().earlier().isEmpty();
+        if (needsEarlierProgramsInSameBoot) {
             throw new NoShortReproducer("it needs earlier programs");
         }
+        // The executor is our program in the guest, which normally makes the calls. An early end is a run that
+        // completes only without the patch.
         if (Regression.isEarlyEnd(found.finding().failure())) {
             throw new NoShortReproducer("it needs the executor's own requests");
         }
@@ -62,10 +71,12 @@ record ShortReproducer(String source, List<String> arguments) {
         List<String> statements =
                 main.statements(observations(runner, cex.finding().program()));
         List<String> parentStatements = new ArrayList<>(ParentCheck.statements(cex));
+        // To inject allocation failures, the parent forks one child for each allocation that is to fail.
         parentStatements.addAll(main.injectionLoop());
-        // The word "main" selects the helper that every program needs.
+        // A helper is picked if the code contains its name. Every program needs the helper named "main".
         String code = "main\n" + String.join("\n", parentStatements) + "\n" + String.join("\n", statements);
         String helpers = String.join("\n", CTemplates.helpersNeededBy(code, Placeholders.valuesFor(cex, setup)));
+        // The helpers' C variables "configure" and "device" are set from the command line.
         List<String> arguments = new ArrayList<>();
         if (CTemplates.usesIdentifier(helpers, "configure")) {
             arguments.add("--configure");
@@ -76,14 +87,15 @@ record ShortReproducer(String source, List<String> arguments) {
         String source = headerComment(cex, helpers, arguments)
                 + includes(helpers)
                 + helpers.replaceAll(MOVED_LINE, "")
-                + mainFunction(helpers, parentStatements, statements, !arguments.isEmpty());
+                + mainFunction(helpers, parentStatements, statements, /* takesArguments= */ !arguments.isEmpty());
         return new ShortReproducer(withoutExtraBlankLines(source), arguments);
     }
 
-    /** Returns the first comment: the failure, how to run the program, and the remarks of its helpers. */
+    /** Returns the C file's top comment: the failure, how to run the program, and the helpers' paragraphs. */
     private static String headerComment(KernelCex cex, String helpers, List<String> arguments) {
         String summary = "Fails on Linux " + cex.kernel() + " (arm64) with the patch, and passes without it: "
                 + cex.finding().failure().title() + ".";
+        // A program that needs swap calls sysinfo() to check that there is free swap space.
         boolean needsSwap = CTemplates.usesIdentifier(helpers, "sysinfo");
         if (needsSwap) {
             summary += " Swap device: "
@@ -130,7 +142,7 @@ record ShortReproducer(String source, List<String> arguments) {
                 .toList();
     }
 
-    /** Runs a program, and returns what its calls have observed. */
+    /** Runs a program, and returns what each completed call has returned or read. */
     private static List<Observation> observations(Runner runner, Program program) {
         Trace trace = runner.run(program).trace();
         List<Observation> observations = new ArrayList<>();
@@ -148,6 +160,7 @@ record ShortReproducer(String source, List<String> arguments) {
         return text.lines().filter(line -> line.startsWith(mark)).map(line -> line.substring(mark.length()));
     }
 
+    /** Formats paragraphs as a C block comment. Asterisks in the text become dots, so that none can end the comment. */
     private static String comment(Stream<String> paragraphs) {
         return paragraphs
                 .map(text -> String.join("\n * ", Wrap.words("", text.replace('*', '.'), WIDTH - " * ".length())))
@@ -161,7 +174,7 @@ record ShortReproducer(String source, List<String> arguments) {
             return line;
         }
         int end = lastCommaThatFits + 1;
-        // The rest keeps the line's tabs, and is indented further with spaces.
+        // The continuation line starts with the same tabs as this line, and then five spaces.
         String indent = line.replaceFirst("[^\t].*", "     ");
         return line.substring(0, end) + "\n" + wrapStatement(indent + line.substring(end));
     }

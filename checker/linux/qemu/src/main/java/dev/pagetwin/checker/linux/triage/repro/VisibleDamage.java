@@ -14,9 +14,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Extends a failing program until a process can see the failure. Our checks of page tables and invariants report a bug
- * before it has damaged any data, but a short reproducer is an ordinary program, which can only read wrong values. So
- * this class appends writes, swap-outs and reads, and runs each such program until a program reads a wrong value.
+ * Extends a failing test program until the program itself reads a wrong value.
+ *
+ * <p>pagetwin inspects the kernel's page tables, so it often reports a bug before any data is damaged. But a
+ * {@link ShortReproducer} is an ordinary C program, and cannot inspect them. So this class appends writes, swap-outs
+ * and reads to the failing program. It tries several such extensions, and keeps the first that reads a wrong value.
  */
 final class VisibleDamage {
     private static final int SWAP_IO_MICROSECONDS = 100_000;
@@ -30,10 +32,12 @@ final class VisibleDamage {
      */
     static KernelCex extendUntilVisible(KernelCex cex, Runner runner) throws NoShortReproducer {
         Failure failure = cex.finding().failure();
-        if (failure.mismatch() != null || ParentCheck.canDetect(failure)) {
+        boolean readsWrongValue = failure.mismatch() != null;
+        // A reproducer can also detect a crash or a leak, from a parent process.
+        if (readsWrongValue || ParentCheck.canDetect(failure)) {
             return cex;
         }
-        // Fail early if a call has no short form, such as a race. CTemplates.of throws for it.
+        // Give up early if a call cannot be written as plain C, such as a race. templatesFor throws for such a call.
         for (Call call : cex.finding().program().calls()) {
             CTemplates.templatesFor(call);
         }
@@ -57,10 +61,9 @@ final class VisibleDamage {
         for (Call write : oneCallPerProcess(program, CallType.STORE)) {
             written = written.followedBy(List.of(write)).followedBy(reads);
         }
-        // MADV_PAGEOUT skips a page that two processes map, and leaves a page in the swap cache during its I/O. So the
-        // last program also reclaims.
         Program pagedOut = withWaitsForIo(program.followedBy(oneCallPerProcess(program, CallType.PAGEOUT)));
-
+        // MADV_PAGEOUT may leave a page in memory: it skips a page that two processes map, and a page under I/O stays
+        // in the swap cache. So the last program also triggers reclaim.
         Program reclaimed = pagedOut.followedBy(oneCallPerProcess(program, CallType.RECLAIM));
         return Stream.of(program, withDistinctData(written), withDistinctData(pagedOut), withDistinctData(reclaimed))
                 .map(start -> start.followedBy(reads).withoutUndefinedCalls())
@@ -68,8 +71,8 @@ final class VisibleDamage {
     }
 
     /**
-     * One call of this type on all pages for each possible process. {@link Program#withoutUndefinedCalls} later drops
-     * the calls of processes that do not exist.
+     * Returns a call of this type for each process that a program can have. Each call covers all pages, and a write
+     * stores the byte 1. {@link Program#withoutUndefinedCalls} later drops the calls of processes that do not exist.
      */
     private static List<Call> oneCallPerProcess(Program program, CallType type) {
         Call call = Call.of(type).with(Arg.LEN, program.setup().get(Arg.PAGES)).with(Arg.DATA, 1);
@@ -78,8 +81,8 @@ final class VisibleDamage {
     }
 
     /**
-     * Adds a sleep after each page-out. Otherwise I/O that is still under way could carry a later write to the swap
-     * device.
+     * Adds a sleep after each page-out, so that its I/O completes. Otherwise, data that the program writes next could
+     * still reach the swap device as part of that I/O.
      */
     private static Program withWaitsForIo(Program program) {
         List<Call> calls = new ArrayList<>();
@@ -93,14 +96,15 @@ final class VisibleDamage {
     }
 
     /**
-     * Gives each write a value of its own. Shrinking has made them all store 1, so that a lost write would not show.
+     * Gives each write of the byte 1 a byte of its own. When the program was shrunk, its writes were all simplified to
+     * store 1. A lost write then goes unnoticed, because the page already holds the same byte.
      */
     private static Program withDistinctData(Program program) {
         List<Call> calls = new ArrayList<>();
         int writes = 0;
         for (Call call : program.calls()) {
             if (call.get(Arg.DATA) == 1) {
-                // Use the values from 1 to Content.COPIED in turn.
+                // Use the bytes 1, 2, 3 and so on. Start again after Content.COPIED (200), the highest plain byte.
                 calls.add(call.with(Arg.DATA, 1 + writes % Content.COPIED));
                 writes++;
             } else {

@@ -25,8 +25,13 @@ import java.util.stream.Collectors;
 final class WrongValueCheck {
     private final Program program;
     private final Call call;
+
+    /** The wrong value that the call has found in the recorded run, and the values that would have been right. */
     private final Mismatch wrong;
+
+    /** Translates a call to C. Its {@code add} method appends the result to {@link #body}. */
     private final CallStatements calls;
+
     private final CStatements body;
 
     /** Prepares the check of {@code call}, in which the recorded run has observed the value {@code wrong}. */
@@ -40,8 +45,10 @@ final class WrongValueCheck {
 
     void addCallAndCheck() throws NoShortReproducer {
         if (call.has(Arg.FAIL_NTH)) {
+            // Inject a fault: make the call's nth allocation fail. The C variable nth is explained at addVerdict.
             body.add("fail_nth(nth);");
         }
+        // VmLck is the amount of mlocked memory in /proc/self/status.
         if (wrong.kind() == Kind.WRONG_VMLCK) {
             addVerdictForValues(calls.expression(call), "locked pages", wrong.allowed());
         } else if (wrong.kind() == Kind.WRONG_RESULT) {
@@ -52,8 +59,9 @@ final class WrongValueCheck {
     }
 
     /**
-     * Checks a system call's result, which is a number of pages or a negative errno. The failure may not list all
-     * allowed results, so the check fails only for the kind of error that was recorded.
+     * Checks a system call's result, which is a number of pages or a negative errno. {@code wrong.allowed()} may be
+     * incomplete, so the check does not demand a listed result. It rejects only the recorded mistake: the same errno,
+     * too few pages, or too many.
      */
     private void addResultCheck() throws NoShortReproducer {
         long expected = wrong.allowed().get(0);
@@ -69,8 +77,8 @@ final class WrongValueCheck {
     }
 
     /**
-     * Adds a failing access: first to the pages before the wrong page, and then to the wrong page alone, with the
-     * check.
+     * Adds a memory access that went wrong at one page of its range. The access is split in two: the pages before the
+     * wrong page, and then the wrong page alone, with the check. {@code wrong.page()} counts from the range's start.
      */
     private void addAccessCheck() throws NoShortReproducer {
         if (wrong.page() > 0) {
@@ -84,12 +92,12 @@ final class WrongValueCheck {
         }
     }
 
-    /** Adds a read of the one granule whose data or tag is wrong, and its check. */
+    /** Adds a read of the one granule (16 bytes) whose data or tag is wrong, and its check. */
     private void addContentCheck(Call access) throws NoShortReproducer {
         boolean isTagWrong = wrong.kind() == Kind.LOST_TAGS || wrong.kind() == Kind.WRONG_TAGS;
         Call read = access;
         if (access.type() == CallType.READ) {
-            // A "read" gets both data and tags, but the check needs only the part that was wrong.
+            // A READ gets both data and tags. The check needs only the wrong part: LDG loads a tag, and LOAD the data.
             read = access.withType(isTagWrong ? CallType.LDG : CallType.LOAD);
         }
         String code = calls.expression(read.with(Arg.GRANULE, wrong.granule()));
@@ -98,16 +106,16 @@ final class WrongValueCheck {
 
     /** Adds an access that has wrongly faulted or not faulted, and its check. */
     private void addFaultCheck(Call access) throws NoShortReproducer {
-        // The mismatch records each fault by its ordinal.
+        // For a fault, the numbers in "wrong" are ordinals of the enum Fault.
         Fault found = Fault.values()[(int) wrong.found()];
         if (CallStatements.isInstruction(access)) {
             Fault expected = Fault.values()[wrong.allowed().get(0).intValue()];
-            // The handler of catch_faults() stores the signal in "caught".
+            // A load or store faults with a signal. The reproducer's handler saves it in the C variable "caught".
             body.add("caught = 0;");
             calls.add(access, /* mustSucceed= */ true);
             addVerdict("caught", "signal", signalName(expected), "value != " + signalName(found));
         } else {
-            // A system call reports a fault as an error. Expect the opposite of what was recorded.
+            // A system call reports a fault by returning -1. The recorded outcome was wrong, so expect the opposite.
             long expectedErrors = found == Fault.NONE ? 1 : 0;
             addVerdictForValues(calls.expression(access) + " == -1", "errors", List.of(expectedErrors));
         }
@@ -135,9 +143,11 @@ final class WrongValueCheck {
     }
 
     /**
-     * Adds the last statements, which evaluate an expression, print its value and report the result. With injected
-     * failures there is a child for each value of fail-nth (see {@link MainFunction#injectionLoop}). Only a child that
-     * fails reports; a child that passes just exits, so that the next value of fail-nth is tried.
+     * Adds the last statements, which evaluate an expression, print its value and report the result.
+     *
+     * <p>If the program injects an allocation failure, the reproducer forks one child after another, each with the next
+     * value of the C variable {@code nth} (see {@link MainFunction#injectionLoop}). Each child runs these statements. A
+     * child that passes exits silently, so that the next child is tried. A child that fails calls {@code report(0)}.
      *
      * @param code the C expression, whose result is stored in the variable {@code value}
      * @param label what the value is, for the message

@@ -10,7 +10,10 @@ import java.util.StringJoiner;
 import java.util.stream.Collectors;
 
 /**
- * Says in words where the two kernels of a {@link StateTable} differ, for a mail or the terminal. For example:
+ * Says in words how the pages of a failing program differ between the patched kernel and its base, the kernel without
+ * the patch. The input is a {@link StateTable}, which lists the state of the pages after each call. A row of that table
+ * is a group of pages in the same state. The text is for a mail or the terminal. This example is about virtual page 0
+ * of process A:
  *
  * <pre>
  * First difference: after call 3, in mm=A va=0
@@ -26,8 +29,11 @@ final class DifferenceText {
     private static final int MAX_DIFFERENCES = 8;
 
     /**
-     * How the pages of a row differ after a call. {@code base} and {@code patch} describe the differing fields on each
-     * kernel.
+     * How the pages of a row differ after a call.
+     *
+     * @param pages names the pages, such as {@code mm=A va=0-3}
+     * @param base describes the differing fields on the base
+     * @param patch describes the same fields on the patched kernel
      */
     private record Difference(int call, String pages, String base, String patch) {
         List<String> lines(String heading) {
@@ -67,7 +73,8 @@ final class DifferenceText {
         if (differences.size() > MAX_DIFFERENCES) {
             lines.add("And " + (differences.size() - MAX_DIFFERENCES) + " more, which replay --html shows.");
         }
-        if (table.steps().isEmpty()) {
+        boolean noPageWasRead = table.steps().isEmpty();
+        if (noPageWasRead) {
             table.notes().forEach(note -> lines.addAll(Wrap.words("", note, WIDTH)));
         } else if (!table.whereReadingStopped().isEmpty()) {
             lines.addAll(Wrap.words("", table.whereReadingStopped(), WIDTH));
@@ -77,18 +84,18 @@ final class DifferenceText {
         return lines;
     }
 
-    /**
-     * The rows in which the kernels differ. A difference that lasts for several steps is listed only at its first step.
-     */
+    /** The rows in which the kernels differ. A difference that persists is listed only for the first call. */
     private List<Difference> differences() {
         record Key(String pages, String base, String patch) {}
         Map<Key, Difference> differences = new LinkedHashMap<>();
         table.steps().forEach((call, rows) -> {
             for (PageRow row : rows) {
-                List<PageField> fields = row.base().differences(row.tested());
+                PageReading onBase = row.base();
+                PageReading onPatched = row.tested();
+                List<PageField> fields = onBase.differences(onPatched);
                 if (!fields.isEmpty()) {
-                    String base = describe(row.base(), row.tested(), fields);
-                    String patch = describe(row.tested(), row.base(), fields);
+                    String base = describe(onBase, onPatched, fields);
+                    String patch = describe(onPatched, onBase, fields);
                     differences.putIfAbsent(
                             new Key(row.pages(), base, patch), new Difference(call, row.pages(), base, patch));
                 }
@@ -128,7 +135,7 @@ final class DifferenceText {
         return text.toString();
     }
 
-    /** A page's words for these fields, separated by spaces. A flag that is clear has no word. */
+    /** Joins the values of these fields, as in {@code writable dirty}. A flag that is clear is left out. */
     private static String words(PageReading page, List<PageField> fields) {
         return fields.stream().map(page::word).filter(word -> !word.isEmpty()).collect(Collectors.joining(" "));
     }

@@ -19,11 +19,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Describes one page of a real kernel for a {@link StateTable}: a short word for each {@link PageField}, such as
  * {@code writable}, {@code dirty} or {@code mapcount=2}. Most words come from {@link AbstractPage}, which describes a
- * page in the terms of the <i>model</i>, pagetwin's Java implementation of memory management.
+ * page in the terms of pagetwin's Java model of the kernel.
  *
- * <p>There are two sources. The guest's procfs files and page tables are always available. The {@link GuestState} that
- * our QEMU plugin reads from the kernel's memory may be missing. So a field has three cases: a word, an empty word for
- * a flag that is clear, and no entry at all if it could not be read.
+ * <p>The kernel runs as a QEMU guest, and there are two sources of data. The guest itself reports its procfs files and
+ * page tables. Our QEMU plugin reads further details from the kernel's memory, as a {@link GuestState}. The plugin does
+ * not always succeed, so some fields may be unread.
+ *
+ * <p>The constructor gathers the data from both sources, and {@link #describe} turns it into words.
  */
 final class PageWords {
     /** In pagemap, a swap entry has its type in the low bits, and its offset above them. */
@@ -32,7 +34,10 @@ final class PageWords {
     /** The swap types below this are real devices. Higher types are markers, and migration and hwpoison entries. */
     private static final int FIRST_NON_DEVICE_TYPE = 16;
 
-    /** The description so far, which the {@code add} methods fill. */
+    /**
+     * The description so far, which the {@code add} methods fill. A flag that is clear has the empty string. A field
+     * that could not be read is removed from the map.
+     */
     private final Map<PageField, String> words = PageReading.allFieldsClear();
 
     /**
@@ -55,26 +60,27 @@ final class PageWords {
     private final @Nullable GuestState pluginState;
 
     /**
-     * Reads the page that an {@code observe view=each} call has reported. That call makes the guest report the state of
-     * each page in its range, which here is a single page.
+     * Gathers the data on one page from the trace of a run. The program must contain an {@code observe view=each} call
+     * for just this page. That call makes the guest report the page's state.
      *
-     * @param callNumber the number of that call in the program, counted from 1
+     * @param callNumber the position of the observe call in the program, counted from 1
      */
     PageWords(Program program, Trace trace, int callNumber, int pageSize) {
         Call call = program.calls().get(callNumber - 1);
-        // A descriptor is a raw page table entry, and the guest reports one for each base page. With hugetlb, the call
-        // counts huge pages instead. Arg.HUGETLB is their order, and 0 without hugetlb.
-        int basePage = call.va() << program.setup().get(Arg.HUGETLB);
+        // The guest reports a descriptor, a raw page table entry, for each base page. But if the program uses hugetlb,
+        // call.va() counts huge pages, and must be converted to base pages.
+        int hugePageOrder = program.setup().get(Arg.HUGETLB); // 0 without hugetlb
+        int basePage = call.va() << hugePageOrder;
         long[] descriptors = trace.pageTables(callNumber);
         if (trace.pageStates(callNumber) == null || descriptors == null || basePage >= descriptors.length) {
             throw new GuestException("the guest did not report page " + call.va());
         }
+        // The call covers a single page, hence get(0) here and below.
         this.flags = PageState.of(program, trace, callNumber).get(0);
         long descriptor = descriptors[basePage];
         GuestState stateAtCall = trace.states().get(callNumber);
         AbstractPage fromPlugin =
                 stateAtCall == null ? null : GuestPages.find(stateAtCall, flags, descriptor, pageSize);
-        // The call covers a single page, hence get(0).
         this.folioOrder = ObservedPage.of(program, trace, callNumber).get(0).mappedOrder();
         this.pfnOrSwapEntry = PageState.frameOrSwapEntry(trace, callNumber);
         this.modelPage = fromPlugin == null ? GuestPages.fromProcfs(flags, descriptor) : fromPlugin;
@@ -91,8 +97,8 @@ final class PageWords {
      *
      * @param vma the VMA that contains the page
      * @param content the page's data and tags; null if they were not read
-     * @param readsSavedTags whether the plugin can see, on this kernel, the copy of a page's tags that is kept while
-     *     the page is in swap
+     * @param readsSavedTags whether the plugin can read saved tags on this kernel. These are the copy of a page's tags
+     *     that the kernel keeps while the page is in swap
      */
     PageReading describe(Vma vma, @Nullable Content content, boolean readsSavedTags) {
         addPte();
@@ -144,7 +150,7 @@ final class PageWords {
         // A migration entry, for example, has the format of a swap entry, but names no swap device.
         boolean isNonSwapEntry = modelPage.pte() == AbstractPage.Entry.SWAP_ENTRY && !isSwapEntry();
         words.put(PageField.ENTRY, isNonSwapEntry ? "non-swap-entry" : kindOfPte());
-        // "block" means a PMD mapping. It may have the contiguous bit too, but is then no contpte block.
+        // The flag "block" means a PMD mapping. A PMD can have the contiguous bit too, but that is not contpte.
         boolean isContpte = flags.has("cont") && !flags.has("block");
         words.put(PageField.BLOCK, isContpte ? "contpte" : modelWordIfSet(Flag.PMD));
         words.put(PageField.TAGGED_PTE, modelWordIfSet(Flag.TAGGED_PTE));
@@ -153,6 +159,7 @@ final class PageWords {
         words.put(PageField.DIRTY_PTE, hardwareDirty || flags.has("sw-dirty") ? "dirty" : "");
         words.put(PageField.OLD, flags.has("valid") && !flags.has("young") ? "old" : "");
         words.put(PageField.UFFD_WP, flagNameIfSet("uffd-wp"));
+        // For a present page, addFolio may replace this word with a more exact one.
         words.put(PageField.BACKING, modelPage.folio() == AbstractPage.Backing.NO_FOLIO ? "" : modelKindOfFolio());
     }
 
@@ -174,9 +181,10 @@ final class PageWords {
         }
         words.put(PageField.BACKING, kindOfFolio(frame));
         words.put(PageField.ORDER, modelPage.has(Flag.LARGE) ? "order=" + folioOrder : "");
-        putIfRead(frame != null, PageField.EXCLUSIVE_PAGE, modelWordIfSet(Flag.EXCLUSIVE));
-        // For a tail page, kpageflags may show the head page's PG_mte_tagged. So only the plugin can read it there.
-        putIfRead(frame != null || !flags.has("tail"), PageField.MTE_TAGGED, modelWordIfSet(Flag.MTE_TAGGED));
+        boolean pluginHasReadFrame = frame != null;
+        putIfRead(pluginHasReadFrame, PageField.EXCLUSIVE_PAGE, modelWordIfSet(Flag.EXCLUSIVE));
+        // For a tail page, kpageflags may show the head page's PG_mte_tagged. Only the plugin sees the tail's own flag.
+        putIfRead(pluginHasReadFrame || !flags.has("tail"), PageField.MTE_TAGGED, modelWordIfSet(Flag.MTE_TAGGED));
         words.put(PageField.DIRTY_FOLIO, flagNameIfSet("dirty"));
         words.put(PageField.MLOCKED, flagNameIfSet("mlocked"));
         words.put(PageField.SWAP_CACHE, flags.has("swapcache") ? Flag.SWAP_CACHE.text() : "");
@@ -184,8 +192,8 @@ final class PageWords {
     }
 
     /**
-     * The kind of folio. The model's word serves only for anonymous memory and shmem, since a real kernel has more
-     * kinds of folio. A buggy kernel may even map a page that it has freed.
+     * The kind of folio. The model's word is right only for anonymous memory and shmem, so this method names the other
+     * kinds itself. The kind "free" means that a buggy kernel still maps a page that it has freed.
      */
     private String kindOfFolio(GuestState.@Nullable Frame frame) {
         if (frame != null && frame.is(GuestState.Flag.FREE)) {

@@ -14,16 +14,17 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Chooses which pages of a failing program a {@link TimelineReader} reads, and after which steps. A step is one call,
- * or calls that race. The report shows the state of these pages to explain the failure.
+ * Chooses which pages of a failing program are inspected for the failure report, and when. A {@link TimelineReader}
+ * carries the plan out: it runs the program again, pauses it after a step, and reads the state of the pages. A step is
+ * one call, or several calls that race.
  *
- * <p>Each reading costs a run of the program. So a long program is read only after its last steps. In a large mapping,
- * only the pages at the failure and at the ends of the calls' ranges are read.
+ * <p>Each pause costs a new run of the program. So a long program is paused only after its last steps. If the program
+ * maps many pages, only some are read: the page with the wrong value, and the pages at the ends of each call's range.
  *
  * @param finding the failure, with its program
  * @param pauses the steps after which the pages are read
  * @param pages the numbers of the virtual pages to read, in ascending order; they are read in every process
- * @param isPartial whether a mapped page or an early call is left out
+ * @param isPartial whether the plan leaves out some mapped pages or some early steps
  * @param readsContent whether data and tags are read too
  * @param notes sentences for the user on what is left out
  */
@@ -56,17 +57,17 @@ record ReadingPlan(
     static ReadingPlan of(Finding finding) {
         List<Pause> pauses = pausesUntilFailure(finding);
         List<String> notes = new ArrayList<>();
-        List<Integer> pages = mappedPages(pauses);
-        boolean partial = pages.size() > MAX_PAGES || pauses.size() > MAX_PAUSES;
-        if (pages.size() > MAX_PAGES) {
-            // Keep the most relevant of the mapped pages.
-            int mapped = pages.size();
+        List<Integer> mapped = mappedPages(pauses);
+        boolean isPartial = mapped.size() > MAX_PAGES || pauses.size() > MAX_PAUSES;
+        List<Integer> pages = mapped;
+        if (mapped.size() > MAX_PAGES) {
             pages = pagesByRelevance(finding).stream()
-                    .filter(pages::contains)
+                    .filter(mapped::contains)
                     .limit(MAX_PAGES)
                     .sorted()
                     .toList();
-            notes.add("Of " + mapped + " pages, only those at the failure and around the ends of ranges were read: va="
+            notes.add("Of " + mapped.size()
+                    + " pages, only those at the failure and around the ends of ranges were read: va="
                     + PageAddress.ranges(pages) + ".");
         }
         if (pauses.size() > MAX_PAUSES) {
@@ -74,13 +75,14 @@ record ReadingPlan(
             notes.add("The program is long, so no page was read before call "
                     + pauses.get(0).firstCall() + ".");
         }
-        // If the program has the setting unchecked=yes, the specification does not predict the contents of its pages. A
-        // page could then hold another process's data without anyone noticing, and the report must not show that.
+        // The report must never show data that a kernel bug has leaked from another process. Normally such data is
+        // detected, because it differs from what the specification predicts. But for a program with the setting
+        // unchecked=yes there is no prediction, so its content is not read at all.
         boolean readsContent = !finding.program().setup().has(Arg.UNCHECKED);
         if (!readsContent) {
             notes.add("Content was not read: with unchecked=yes, nothing tells whether it is the program's own.");
         }
-        return new ReadingPlan(finding, pauses, pages, partial, readsContent, notes);
+        return new ReadingPlan(finding, pauses, pages, isPartial, readsContent, notes);
     }
 
     /** The pages to read in the processes that exist at a pause. */
@@ -145,7 +147,7 @@ record ReadingPlan(
         Set<Integer> pages = new LinkedHashSet<>();
         Violation.Mismatch wrong = finding.failure().mismatch();
         if (wrong != null && finding.failure().call() > 0) {
-            // The failure counts calls from 1, and counts the wrong page from the start of the call's range.
+            // failure().call() counts from 1. wrong.page() is an offset from the start of that call's range.
             int failingIndex = finding.failure().call() - 1;
             int wrongPage = calls.get(failingIndex).va() + wrong.page();
             pages.addAll(addressesOverTime(wrongPage, calls.subList(0, failingIndex)));
@@ -161,8 +163,8 @@ record ReadingPlan(
     }
 
     /**
-     * A page's address, and the addresses from which the earlier calls may have moved it. The page may have been
-     * damaged at any of these addresses.
+     * Returns the address {@code va} of a page, and every address that the page may have had before the earlier calls
+     * moved it. The page may have been damaged at any of these addresses.
      */
     private static Set<Integer> addressesOverTime(int va, List<Call> earlier) {
         Set<Integer> addresses = new LinkedHashSet<>(List.of(va));

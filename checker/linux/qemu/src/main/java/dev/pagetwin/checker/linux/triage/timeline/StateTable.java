@@ -9,15 +9,18 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The table that explains a failure: the PTE, folio, swap slot, saved tags and content of the program's pages after
- * each step, on the patched kernel and on its base, the kernel without the patch. A step is one call, or calls that
- * race.
+ * A table that explains the failure of a test program. It shows the state of the program's pages after each step: their
+ * PTE, folio, swap slot, saved tags and content. A step is one call, or several calls that race.
+ *
+ * <p>The table compares two kernels: the <i>tested</i> kernel, which has the patch, and its <i>base</i>, which does
+ * not. If no patch is being tested, there is no base.
  *
  * <p>{@link StateTableReader} makes the table, and {@link DifferenceText} says in words where the two kernels differ.
  *
- * @param steps the rows of each step, by the number of its last call. A step has rows for the pages that it has
- *     changed. The last step has rows for all pages in use. A step that was not read is missing.
- * @param hasBase whether a base was read too
+ * @param steps the rows of each step. The key is the number of the step's last call, counted from 1. A step has rows
+ *     only for the pages that it has changed, but the last step has rows for all pages in use. A step that was not read
+ *     is missing.
+ * @param hasBase whether there is a base to compare with
  * @param isPartial whether the program is too large to read every page after every step
  * @param whereReadingStopped a sentence such as "The base could not be read from call 5 on."; empty if both kernels
  *     were read to the end
@@ -30,10 +33,12 @@ public record StateTable(
         String whereReadingStopped,
         List<String> notes) {
     /**
-     * One row: the pages of one process that differ only in their frame numbers and swap slots. The row shows the first
-     * of these pages, as each kernel has it.
+     * One row: a group of pages of one process that are in the same state, apart from their frame numbers and swap
+     * slots.
      *
-     * @param pages such as {@code mm=A va=0-3}
+     * @param pages names the pages; {@code mm=A va=0-3} means virtual pages 0 to 3 of process A
+     * @param base the state of the first of these pages on the base
+     * @param tested the state of the same page on the tested kernel
      */
     public record PageRow(String pages, PageReading base, PageReading tested) {
         public boolean differs() {
@@ -41,15 +46,21 @@ public record StateTable(
         }
     }
 
-    /** A table without pages. The sentence says why. */
+    /** Returns an empty table whose only note is {@code why}, a sentence that says why no page is shown. */
     public static StateTable unread(String why) {
-        return new StateTable(new TreeMap<>(), /* hasBase= */ false, /* partial= */ true, /* gap= */ "", List.of(why));
+        return new StateTable(
+                new TreeMap<>(),
+                /* hasBase= */ false,
+                /* isPartial= */ true,
+                /* whereReadingStopped= */ "",
+                List.of(why));
     }
 
     /**
-     * Runs a failing program again on the tested kernel, and on the base if there is a base. Whatever goes wrong in a
-     * guest becomes a note.
+     * Makes the table by running a failing program again on each kernel. If a kernel or its VM fails meanwhile, the
+     * table gets a note about that.
      *
+     * @param finding the failure, with its program
      * @param callsBeforeSnapshot if the failing run has started from a snapshot of the VM, the number of calls that
      *     had run before that snapshot; otherwise 0
      */
@@ -58,7 +69,7 @@ public record StateTable(
         return StateTableReader.read(finding, callsBeforeSnapshot, tested, base, stop);
     }
 
-    /** The last call of the first step after which the kernels differ, or 0 if there is none. */
+    /** Finds the first step after which the kernels differ. Returns the number of its last call, or 0 for no step. */
     public int firstDifferingCall() {
         for (Map.Entry<Integer, List<PageRow>> step : steps.entrySet()) {
             if (step.getValue().stream().anyMatch(PageRow::differs)) {
@@ -68,7 +79,7 @@ public record StateTable(
         return 0;
     }
 
-    /** A heading and a line for each kernel, about the first pages that differ. Empty if none do. */
+    /** Describes the first row that differs: a heading, and a line for each kernel. Empty if no row differs. */
     public List<String> firstDifferenceLines() {
         return new DifferenceText(this).firstDifferenceLines();
     }

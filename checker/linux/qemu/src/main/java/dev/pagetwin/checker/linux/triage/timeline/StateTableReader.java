@@ -18,18 +18,28 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Makes a {@link StateTable}: reads a {@link Timeline} from the tested kernel and from its base, the kernel without the
- * patch, and merges the two into rows.
+ * Makes a {@link StateTable}, which shows the pages of a failing program side by side on two kernels: the tested
+ * kernel, and its base, the kernel without the patch. If no patch is being tested, there is no base.
+ *
+ * <p>This class first reads a {@link Timeline} from each kernel: the state of the pages after each step of the program.
+ * A step is one call, or several calls that race, and is identified by the number of its last call. The class then
+ * merges the two timelines into rows.
  */
 final class StateTableReader {
     /** Stands in for the call before the first. Calls are numbered from 1. */
     private static final int BEFORE_FIRST_CALL = 0;
 
-    /** Pages share a row if they are in the same process, and each kernel describes them with the same words. */
+    /** Pages share a row if they are in the same process, and have the same field values on each kernel. */
     private record RowKey(int mm, Map<PageField, String> base, Map<PageField, String> tested) {}
 
     private StateTableReader() {}
 
+    /**
+     * Runs the failing program again on each kernel, and returns the table.
+     *
+     * @param callsBeforeSnapshot if the failing run has started from a snapshot of the VM, the number of calls that
+     *     had run before that snapshot; otherwise 0
+     */
     static StateTable read(
             Finding finding, int callsBeforeSnapshot, ShownKernel tested, @Nullable ShownKernel base, Stop stop) {
         ReadingPlan plan = ReadingPlan.of(finding);
@@ -39,8 +49,8 @@ final class StateTableReader {
         Timeline baseTimeline = base == null
                 ? Timeline.NONE
                 : new TimelineReader(plan, callsBeforeSnapshot, base).read(TimelineReader.NO_STALL, stop);
-        // The table must not reveal a security bug of a released kernel. The base may be a released kernel, and without
-        // a base the tested kernel may be.
+        // The table may be published, so it must not reveal a security bug of a released kernel. The kernel that may be
+        // a released one is the base or, if there is no base, the tested kernel.
         Timeline released = base == null ? testedTimeline : baseTimeline;
         if (released.mayShowSecurityBug()) {
             return StateTable.unread(
@@ -49,13 +59,16 @@ final class StateTableReader {
         SortedMap<Integer, List<PageRow>> steps = rowsByStep(plan, baseTimeline, testedTimeline);
         List<String> notes = new ArrayList<>(plan.notes());
         notes.addAll(base == null ? testedTimeline.notes() : mergeNotes(baseTimeline.notes(), testedTimeline.notes()));
-        String testedStop = whereReadingStopped(base == null ? "kernel" : "patched kernel", testedTimeline, plan);
-        String baseStop = base == null ? "" : whereReadingStopped("base", baseTimeline, plan);
-        String gap = (testedStop + " " + baseStop).strip();
-        return new StateTable(steps, base != null, plan.isPartial(), gap, notes);
+        String testedStopped = whereReadingStopped(base == null ? "kernel" : "patched kernel", testedTimeline, plan);
+        String baseStopped = base == null ? "" : whereReadingStopped("base", baseTimeline, plan);
+        String whereStopped = (testedStopped + " " + baseStopped).strip();
+        return new StateTable(steps, /* hasBase= */ base != null, plan.isPartial(), whereStopped, notes);
     }
 
-    /** Merges two timelines. A page gets a row in a step if it has changed on either kernel. */
+    /**
+     * Merges two timelines. A step shows the pages that it has changed on either kernel. The last step also shows all
+     * other pages in use.
+     */
     private static SortedMap<Integer, List<PageRow>> rowsByStep(ReadingPlan plan, Timeline base, Timeline tested) {
         SortedMap<Integer, List<PageRow>> steps = new TreeMap<>();
         int previous = BEFORE_FIRST_CALL;
@@ -64,8 +77,8 @@ final class StateTableReader {
             if (tested.steps().containsKey(call) || base.steps().containsKey(call)) {
                 boolean isLastStep =
                         call == plan.pauses().get(plan.pauses().size() - 1).lastCall();
-                SortedSet<PageAddress> shown = changedPages(tested, previous, call, isLastStep);
-                shown.addAll(changedPages(base, previous, call, isLastStep));
+                SortedSet<PageAddress> shown = pagesToShow(tested, previous, call, isLastStep);
+                shown.addAll(pagesToShow(base, previous, call, isLastStep));
                 steps.put(call, rows(shown, base.pagesAfter(call), tested.pagesAfter(call)));
             }
             previous = call;
@@ -74,24 +87,25 @@ final class StateTableReader {
     }
 
     /**
-     * The pages that have changed between two calls. With {@code includeUnchanged}, unchanged pages are included too,
-     * if they have a PTE, a folio or a slot.
+     * Returns the pages that have changed between the calls {@code previous} and {@code call}. For the last step, it
+     * also returns the unchanged pages that are in use. A page is in use if it has a PTE, a folio or a swap slot, and
+     * otherwise vacant.
      */
-    private static SortedSet<PageAddress> changedPages(
-            Timeline timeline, int previous, int call, boolean includeUnchanged) {
-        SortedSet<PageAddress> changed = new TreeSet<>();
+    private static SortedSet<PageAddress> pagesToShow(Timeline timeline, int previous, int call, boolean isLastStep) {
+        SortedSet<PageAddress> shown = new TreeSet<>();
         timeline.pagesAfter(call).forEach((address, now) -> {
             PageReading before = timeline.pagesAfter(previous).getOrDefault(address, PageReading.UNREAD);
-            // Our QEMU plugin may lose sight of a leaked swap slot although it is still leaked. So if the pseudo-page
-            // for leaked slots becomes vacant, that does not count as a change.
-            boolean wasInUse = !before.isVacant() && !address.equals(PageAddress.LEAKED_SLOTS);
-            boolean hasBecomeVacant = now.isVacant() && wasInUse;
-            boolean isInUseAndListed = !now.isVacant() && (includeUnchanged || !now.equals(before));
-            if (hasBecomeVacant || isInUseAndListed) {
-                changed.add(address);
+            if (now.isVacant()) {
+                // LEAKED_SLOTS is a made-up address under which a leaked swap slot is listed. Our QEMU plugin may stop
+                // seeing such a slot although the leak remains. So the table does not show that the slot has vanished.
+                if (!before.isVacant() && !address.equals(PageAddress.LEAKED_SLOTS)) {
+                    shown.add(address);
+                }
+            } else if (isLastStep || !now.equals(before)) {
+                shown.add(address);
             }
         });
-        return changed;
+        return shown;
     }
 
     /** Groups the pages into rows. Pages with an equal {@link RowKey} share a row. */
@@ -122,9 +136,8 @@ final class StateTableReader {
         patchedNotes.forEach(note -> notes.add(baseNotes.contains(note) ? note : "Patch: " + note));
         return notes;
     }
-    /**
-     * Returns a sentence that names the call at which reading a kernel has stopped; empty if it was read to the end.
-     */
+
+    /** Returns a sentence that names the first call after which a kernel was not read; empty if there is none. */
     private static String whereReadingStopped(String kernel, Timeline timeline, ReadingPlan plan) {
         for (Pause pause : plan.pauses()) {
             if (!timeline.steps().containsKey(pause.lastCall())) {

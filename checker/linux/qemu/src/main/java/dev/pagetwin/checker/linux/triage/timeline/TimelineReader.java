@@ -28,26 +28,27 @@ import java.util.TreeSet;
  * Reads the {@link Timeline} of a failing program on one kernel: the state of its pages after each step. A step is one
  * call, or calls that race. Calls are numbered from 1.
  *
- * <p>Looking at pages takes guest time and makes PTEs young, which could shift a race or hide the bug. So each step
- * gets a run of its own. Up to that step, the run is exactly like the failing run. It then makes <i>probes</i>, calls
- * that observe and read the pages, and is discarded.
+ * <p>Looking at pages takes time in the guest and makes PTEs young, which could shift a race or hide the bug. So the
+ * program is run once for each step. Up to that step, the run is exactly like the run that has failed. It then makes
+ * <i>probes</i>, which are extra calls that inspect the pages, and goes no further. The {@link ReadingPlan} lists the
+ * steps and the pages.
  *
- * <p>The probes give what procfs shows. Our QEMU plugin adds swap counts and saved tags from the kernel's memory where
- * it can. The {@link ReadingPlan} says at which steps the program is paused, and which pages are read.
+ * <p>The probes report what procfs shows. Our QEMU plugin adds swap counts and saved tags, if it can read them from the
+ * kernel's memory.
  *
- * <p>These runs use the VM directly. So the {@link Runner} does not check them, and they count towards neither a budget
- * nor the coverage.
+ * <p>Normally a {@link Runner} runs a program, checks it for failures, and records its cost and coverage. This class
+ * bypasses all that, and uses the runner's VM directly.
  */
 final class TimelineReader {
-    /** The stalling call of a program that does not stall. Calls are numbered from 1. */
+    /** Passed to {@link #read} in place of a call number if every call of the program returns. */
     static final int NO_STALL = 0;
 
     private final ReadingPlan plan;
     private final Program program;
 
     /**
-     * A search often starts a run from a snapshot in the middle of a program. This is the number of calls that had run
-     * before the failing run's snapshot; 0 if the failing run has started at the first call.
+     * The failing run may have started from a VM snapshot that was taken in the middle of the program. This is the
+     * number of calls before that snapshot; 0 if the failing run has started at the first call.
      */
     private final int callsBeforeSnapshot;
 
@@ -62,7 +63,10 @@ final class TimelineReader {
     /** The last calls of the steps after which the plugin has read nothing. */
     private final SortedSet<Integer> stepsUnreadByPlugin = new TreeSet<>();
 
-    /** If set, the pages must not be published for a released kernel. */
+    /**
+     * Whether the kernel has panicked or stalled, or a page may hold another process's data. If so, and the kernel is a
+     * released one, the report must not show the pages.
+     */
     private boolean mayShowSecurityBug;
 
     TimelineReader(ReadingPlan plan, int callsBeforeSnapshot, ShownKernel kernel) {
@@ -117,6 +121,7 @@ final class TimelineReader {
                 saveAsTheFailingRunDid(vm);
                 needsSnapshot = false;
             }
+            // A stalling step is not run. readStep returns PAUSED if it has read the pages.
             boolean stepStalls = pause.includesCall(stallingCall);
             Trace.End end = stepStalls ? Trace.End.STALLED : readStep(vm, pause);
             if (end != Trace.End.PAUSED) {
@@ -128,8 +133,8 @@ final class TimelineReader {
     }
 
     /**
-     * Takes a snapshot at the same call as the failing run did. Starting from a snapshot can change how a race ends,
-     * even with the same delay.
+     * Takes a snapshot at the call from which the failing run has started, so that later runs start there too. This
+     * matters because a race can end differently in a run that starts from a snapshot.
      */
     private void saveAsTheFailingRunDid(Vm vm) {
         vm.restore();
@@ -148,9 +153,11 @@ final class TimelineReader {
     }
 
     /**
-     * Runs the program to the end of a step, and records its pages. The first probes only <i>observe</i>: they report
-     * the state of a page without touching it. The contents are read only after all pages were observed, since a read
-     * changes that state. Returns {@code PAUSED} on success, and otherwise how the run has ended.
+     * Runs the program to the end of a step, and records its pages. There are two rounds of probes. First, OBSERVE
+     * calls report the state of each page without touching it. Then READ calls fetch the contents, which changes that
+     * state.
+     *
+     * @return {@code PAUSED} on success, and otherwise how the run has ended
      */
     private Trace.End readStep(Vm vm, Pause pause) {
         List<PageAddress> addresses = plan.addresses(pause);
@@ -170,8 +177,9 @@ final class TimelineReader {
             Vma vma = pause.predictedMemory().vma(address.mm(), address.va());
             pages.put(address, words.describe(vma, contents.get(address), kernel.isFullyReadable()));
         });
-        // Look for leaked slots in the state that the plugin has read directly after the step. That state still lists
-        // the slots that the step's pages used before. The states after the probes do not.
+        // To find leaked swap slots, use the state that the plugin has read directly after the step, which is stored
+        // under the step's first call. Only that state still lists the slots that the step's pages used before the
+        // step. The result goes under LEAKED_SLOTS, a made-up page address.
         GuestState state = trace.states().get(pause.firstCall());
         if (state != null) {
             pages.put(PageAddress.LEAKED_SLOTS, LeakedSlots.describeFirst(state, kernel.isFullyReadable()));
@@ -180,7 +188,7 @@ final class TimelineReader {
         return Trace.End.PAUSED;
     }
 
-    /** Returns what the observing probes of a run have reported, one probe for each of these addresses. */
+    /** Returns what the OBSERVE probes of a run have reported. The run has made one probe for each address. */
     private Map<PageAddress, PageWords> observedPages(
             Vm vm, Program observing, Trace trace, Pause pause, List<PageAddress> addresses) {
         Map<PageAddress, PageWords> observed = new TreeMap<>();
@@ -201,7 +209,7 @@ final class TimelineReader {
      * Continues the paused run, and returns the data and tags of each page that can be read without a fault. Sets
      * {@link #mayShowSecurityBug} if a page holds a wrong value that may come from another process.
      *
-     * @param observations the probes that have already run
+     * @param observations the OBSERVE probes, which have already run
      */
     private Map<PageAddress, Content> readContents(
             Vm vm, Pause pause, List<Call> observations, Map<PageAddress, PageWords> observed) {
@@ -238,9 +246,9 @@ final class TimelineReader {
     }
 
     /**
-     * Inserts probes into the program after a step. The calls after the probes never run, but must not be removed. The
-     * executor, our program in the guest, starts a program differently if that program contains a race anywhere.
-     * Removing a later race would thus change the run.
+     * Returns the program with probes inserted after a step. The program's later calls never run, but they must stay:
+     * if a program contains a race anywhere, the guest starts it differently. Removing a later race would thus change
+     * the run.
      */
     private Program withProbesAfter(List<Call> probes, Pause pause) {
         List<Call> calls = new ArrayList<>(program.calls());
