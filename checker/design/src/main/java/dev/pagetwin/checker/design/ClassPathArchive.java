@@ -18,7 +18,10 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
-/** Carries the class path of a user's design from the driver of a cluster to its workers, as one zip archive. */
+/**
+ * Packs and unpacks the class path of a user's design (the implementation under test) as one zip archive. When a search
+ * is spread over a cluster, the coordinating process sends this archive to its workers.
+ */
 final class ClassPathArchive {
     private ClassPathArchive() {}
 
@@ -49,7 +52,7 @@ final class ClassPathArchive {
     private static void packClasses(Path root, String prefix, ZipOutputStream archive) throws IOException {
         for (Path file : ClassFiles.filesIn(root, ".class")) {
             String name = root.relativize(file).toString().replace(File.separatorChar, '/');
-            // The workers already have the shared classes, which are pagetwin's own.
+            // Leave out pagetwin's own classes, which the workers already have.
             if (!DesignClassLoader.isShared(name.replace('/', '.'))) {
                 archive.putNextEntry(new ZipEntry(prefix + name));
                 Files.copy(file, archive);
@@ -73,6 +76,7 @@ final class ClassPathArchive {
                 }
                 Files.createDirectories(Objects.requireNonNullElse(file.getParent(), root));
                 Files.copy(archive, file);
+                // The first part of the path is the class path entry, such as "0.jar", or "1" for "1/com/Pool.class".
                 Path jarOrDirectory = root.relativize(file).getName(0);
                 entries.add(root.resolve(jarOrDirectory));
             }

@@ -17,21 +17,21 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The class loader of a user's design (the implementation under test) and of everything that the design uses. It sorts
- * classes into four groups:
+ * The class loader of a user's design (the implementation under test) and of everything that the design uses. It can
+ * insert two kinds of code into a class. <em>Probes</em> record which lines have run. <em>Guards</em>
+ * ({@link GuardWriter}) stop endless loops and calls such as {@code System.exit}. What a class gets depends on its
+ * group:
  *
  * <ul>
- *   <li>Shared classes, which belong to the JDK or to pagetwin, come from the parent loader.
+ *   <li>Shared classes, which belong to the JDK or to pagetwin, come unchanged from the parent loader.
  *   <li>Tools, which are logging frameworks and test libraries, are loaded unchanged.
- *   <li>The design's own classes ({@link OwnClassDetector}) are defined anew by this loader, with assertions on. Two
- *       kinds of code are inserted into them. Probes record line coverage. Guards ({@link GuardWriter}) stop endless
- *       loops and calls such as {@code System.exit}. A failure report points only to source lines of these classes.
- *   <li>All other classes are libraries. A second loader defines them anew, with assertions and guards but without
- *       probes.
+ *   <li>The design's own classes ({@link OwnClassDetector}) are defined by this loader, with probes and guards. A
+ *       failure report points only to source lines of these classes.
+ *   <li>All other classes are libraries. The nested {@link LibraryLoader} defines them, with guards only.
  * </ul>
  *
- * <p>On the command line, the design is on this loader's class path. In a JUnit test, it is on the parent loader's
- * class path. A class falls into the same group in both cases, so the design is treated alike.
+ * <p>When pagetwin runs from the command line, the design is on this loader's class path. In a JUnit test, it is on the
+ * parent loader's class path. That makes no difference to the group of a class.
  */
 final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loader {
     /**
@@ -60,8 +60,8 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
     final Set<Class<?>> loadedClasses = ConcurrentHashMap.newKeySet();
 
     /**
-     * The source locations in the design's own classes that may use an identity hash code. Such a code differs from run
-     * to run, so these locations are reported if a failure does not repeat.
+     * The source lines in the design's own classes that may use an identity hash code. Identity hash codes differ from
+     * run to run. So if a failure does not repeat, the error message names these lines as the likely cause.
      */
     final Set<String> linesWithIdentityHashes = new ConcurrentSkipListSet<>();
 
@@ -104,7 +104,7 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
         return lineCoverage;
     }
 
-    /** Closes the jar files that this loader and the loader of the tools have opened. */
+    /** Closes the jar files that this loader and {@link #toolLoader} have opened. */
     void closeJars() {
         try (toolLoader) {
             close();
@@ -163,9 +163,12 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
      */
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        URL file = isShared(name) ? null : classFile(name);
+        if (isShared(name)) {
+            return super.loadClass(name, resolve);
+        }
+        URL file = classFile(name);
         if (file == null) {
-            // The class is shared or missing, so leave it to the parent.
+            // The class is in the JDK or is missing, so leave it to the parent.
             return super.loadClass(name, resolve);
         }
         if (!OwnClassDetector.isInDirectory(file)) {
@@ -175,7 +178,7 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
     }
 
     /**
-     * Defines one of the user's own classes in this loader, or a library's class in the {@link LibraryLoader}.
+     * Defines one of the design's own classes in this loader, or a library's class in the {@link LibraryLoader}.
      *
      * @throws ClassNotFoundException if the class file is missing or unreadable
      * @throws ClassFormatError if the class file cannot be rewritten
@@ -216,7 +219,11 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
         }
     }
 
-    /** Adds the guards to a class file. If that fails, the class is rejected, since it must not run unguarded. */
+    /**
+     * Adds the guards to a class file. If that fails, the class is rejected, since it must not run unguarded.
+     *
+     * @param identityHashes receives each source line that may use an identity hash code
+     */
     private static byte[] addGuards(String name, byte[] code, ClassLoader loader, Consumer<String> identityHashes) {
         try {
             return GuardWriter.rewrite(code, loader, identityHashes);
@@ -226,8 +233,8 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
     }
 
     /**
-     * Defines the classes of libraries. They have a loader of their own so that the loader's name shows whether a stack
-     * frame or an object belongs to a library or to the user.
+     * Defines the classes of libraries. Because this is a separate loader, the name of a class's loader tells whether
+     * the class belongs to a library or to the design itself.
      */
     private static final class LibraryLoader extends ClassLoader {
         static {

@@ -14,23 +14,23 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Helpers for the class path of a user's design. They parse the text of {@code --classpath}, and list the entries of a
- * class loader.
+ * Helpers for the class path of a user's design (the implementation under test). They parse the text of
+ * {@code --classpath}, and list the entries of a class loader.
  */
 public final class DesignClassPath {
     private DesignClassPath() {}
 
     /**
-     * Reads a class path as {@code java} does: {@code dir/*} is the jars in a directory, an empty entry is the working
-     * directory, and missing entries are ignored. If all entries are missing, they are returned anyway, so that the
-     * later error message can name the first entry.
+     * Reads a class path as {@code java} does: {@code dir/*} stands for the jars in a directory, an empty entry is the
+     * working directory, and entries that do not exist are dropped. If no entry exists, they are all returned, so that
+     * a later error message can name the first entry.
      *
      * @throws BadInput if a directory cannot be listed, or if all entries are wildcards that match no jar
      */
     public static List<Path> parse(String text) {
         List<Path> entries = new ArrayList<>();
         for (String entry : text.split(File.pathSeparator, -1)) {
-            // On Windows, a Path cannot hold the star.
+            // Look for a wildcard before calling Path.of, which rejects a star on Windows.
             if (entry.equals("*") || entry.endsWith("/*") || entry.endsWith(File.separator + "*")) {
                 entries.addAll(jarsIn(Path.of(entry.substring(0, entry.length() - 1))));
             } else {
@@ -44,7 +44,10 @@ public final class DesignClassPath {
         return existing.isEmpty() ? entries : existing;
     }
 
-    /** The entries of a class path, whether they exist or not. A wildcard such as {@code lib/*} gives its directory. */
+    /**
+     * The paths that {@code --watch} observes for changes: the entries of a class path, whether they exist or not. A
+     * wildcard such as {@code lib/*} gives its directory.
+     */
     public static List<Path> pathsToWatch(String text) {
         return Stream.of(text.split(File.pathSeparator, -1))
                 .map(entry -> Path.of(entry.replaceFirst("\\*$", "")).toAbsolutePath())
@@ -65,8 +68,8 @@ public final class DesignClassPath {
     }
 
     /**
-     * The existing class path entries of a loader's parents, and then of the loader itself. A null loader gives the
-     * JVM's class path.
+     * Lists the class path of a loader's parents, followed by the loader's own. Entries that do not exist are left out.
+     * For a null loader, returns the JVM's class path.
      */
     static List<Path> entriesOf(@Nullable ClassLoader loader) {
         if (loader == null) {

@@ -22,13 +22,13 @@ import javax.tools.ToolProvider;
 
 /**
  * Compiles the source file of a design (the user's implementation under test) with javac, in this process. javac also
- * compiles the other sources that the file refers to, which {@link DesignSourceTree} finds for it. Only these two
- * classes need a JDK, and not just a Java runtime.
+ * compiles the other sources that the file refers to, which {@link DesignSourceTree} finds for it. This class and
+ * {@code DesignSourceTree} need a JDK. The other classes need only a Java runtime.
  */
 final class DesignCompiler {
     /**
-     * javac's options. {@code -g} keeps the line numbers that reports need. {@code -Xprefer:source} prefers a source to
-     * a class of the same name on the class path, which may be stale.
+     * javac's options. {@code -g} keeps the line numbers that reports need. {@code -Xprefer:source} makes javac use a
+     * source file even if the class path has a compiled class of the same name, since that class may be stale.
      */
     private static final List<String> OPTIONS = List.of("-g", "-proc:none", "-nowarn", "-Xprefer:source");
 
@@ -40,7 +40,7 @@ final class DesignCompiler {
      * @param directory the file's directory, after following symbolic links
      * @param libraries the user's class path
      * @param classes the directory for the class files
-     * @param searched gets each directory in which javac looks for sources
+     * @param searched is called with each directory in which javac looks for sources
      */
     static String compile(Path file, Path directory, List<Path> libraries, Path classes, Consumer<Path> searched) {
         JavaCompiler javac = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler());
@@ -52,6 +52,7 @@ final class DesignCompiler {
             setLocations(files, libraries, classes);
             Iterable<? extends JavaFileObject> design = files.getJavaFileObjects(file);
 
+            // First only parse the file, because the search for other sources depends on the file's package.
             JavacTask parseTask = (JavacTask) javac.getTask(
                     new StringWriter(), files, /* diagnosticListener= */ null, OPTIONS, /* classes= */ null, design);
             String packageName = packageOf(parseTask);

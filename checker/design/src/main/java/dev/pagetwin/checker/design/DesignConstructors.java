@@ -15,11 +15,15 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Converts between the arguments of a design's constructor and their text, such as {@code (8,true)}, and finds the
- * constructor that takes them. {@link DesignParameters} has the syntax of the text.
+ * Chooses the constructor of a user's design (the implementation under test). The user gives the arguments as part of
+ * the design's name, as in {@code Pool(8,true)}. This class converts between such text and Java values. Error messages
+ * call the arguments "parameters", and so does {@link DesignParameters}, which defines their syntax.
  */
 final class DesignConstructors {
-    /** Reads an argument of each supported type, apart from enums. Text that does not fit gives null, or throws. */
+    /**
+     * The parser for each supported type of argument, apart from enums. For invalid text, a parser returns null or
+     * throws {@link NumberFormatException}.
+     */
     private static final Map<Class<?>, Function<String, @Nullable Object>> PARSERS = Map.of(
             Boolean.class, text -> text.matches("true|false") ? Boolean.valueOf(text) : null,
             Byte.class, Byte::valueOf,
@@ -33,7 +37,7 @@ final class DesignConstructors {
     private DesignConstructors() {}
 
     /**
-     * Writes the arguments that a test passes as text, such as {@code (8,true)}. Empty if there are none.
+     * Formats a constructor's arguments as text, such as {@code (8,true)}. Returns an empty string if there are none.
      *
      * @throws DesignException if an argument cannot be written as text
      */
@@ -52,9 +56,9 @@ final class DesignConstructors {
         return list.toString();
     }
 
-    /** Finds the public constructor for the parameters in a name such as {@code Pool(8,true)}. Exactly one must fit. */
+    /** Finds the public constructor for the arguments in a name such as {@code Pool(8,true)}. Exactly one must fit. */
     static DesignInstantiator findMatching(Class<?> design, String name) throws DesignException {
-        List<String> values = splitParameters(name);
+        List<String> values = splitArguments(name);
         List<DesignInstantiator> matches = new ArrayList<>();
         for (Constructor<?> constructor : design.getConstructors()) {
             List<Object> arguments = parseArguments(constructor, values);
@@ -81,11 +85,9 @@ final class DesignConstructors {
                 + " constructors take these parameters; keep only one of " + signatures);
     }
 
-    /**
-     * Splits the parameters of a name such as {@code Pool(8, true)} into their texts, ignoring spaces around the
-     * punctuation.
-     */
-    private static List<String> splitParameters(String name) throws DesignException {
+    /** Extracts the arguments from a design's name. For {@code Pool(8, true)}, returns "8" and "true". */
+    private static List<String> splitArguments(String name) throws DesignException {
+        // Remove the spaces around parentheses and commas.
         String list = DesignParameters.parameterListOf(name).replaceAll(" *([(,)]) *", "$1");
         if (list.isEmpty() || list.equals("()")) {
             return List.of();
@@ -99,7 +101,7 @@ final class DesignConstructors {
         return List.of(list.substring(1, list.length() - 1).split(","));
     }
 
-    /** The values as the constructor's types; null if they do not fit. */
+    /** Converts the texts to the types of the constructor's parameters. Returns null if they do not fit. */
     private static @Nullable List<Object> parseArguments(Constructor<?> constructor, List<String> values) {
         if (constructor.getParameterCount() != values.size()) {
             return null;

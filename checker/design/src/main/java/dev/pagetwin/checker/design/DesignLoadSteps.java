@@ -16,8 +16,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Loads the class of a user's design (the implementation under test) for {@link UserDesign}, checks that the class is
- * a design, and words the errors. A hook is a method of the design that the kernel calls.
+ * Helps {@link UserDesign} to load and check the class of a user's design (the implementation under test), and builds
+ * the error messages. A design implements interfaces of <em>hooks</em>, which are methods that the modelled kernel
+ * calls.
  */
 final class DesignLoadSteps {
     private DesignLoadSteps() {}
@@ -32,7 +33,7 @@ final class DesignLoadSteps {
         String className = request.className();
         // Instrument the design's classes for line coverage. This must happen before any of them is loaded.
         loader.lineCoverage().instrumentReachableClasses(className, loader::ownClassFile);
-        // Filter what the design prints to System.out and System.err.
+        // Suppress what the design prints to System.out and System.err.
         DesignOutput.intercept();
         Class<?> type;
         try {
@@ -68,7 +69,10 @@ final class DesignLoadSteps {
         }
     }
 
-    /** Describes an error during loading as the user's mistake, or rethrows it if it is pagetwin's own. */
+    /**
+     * Turns something that was thrown while a design was loaded into an error message for the user. If pagetwin's own
+     * code is to blame, rethrows it instead.
+     */
     static DesignException explainLoadFailure(String name, Throwable e) {
         Throwable failure = CaughtExceptions.findRealFailure(e);
         if (!isThrownInDesign(failure) && !(failure instanceof LinkageError)) {
@@ -84,9 +88,9 @@ final class DesignLoadSteps {
     }
 
     /**
-     * Analyses the bytecode of {@code leakedTags}, the hook with which a design reports its own leaks. The analysis may
-     * read the user's classes and all superclasses of the design, since the design may inherit the hook from one of
-     * pagetwin's classes.
+     * Analyses the bytecode of {@code leakedTags}, the hook with which a design reports its own leaks. The design may
+     * inherit that hook from one of pagetwin's classes. So the analysis gets the class files of all the design's
+     * superclasses, as well as the user's own classes.
      */
     static LeakCheckCode analyseLeakCheck(Class<?> design, DesignClassLoader loader) {
         Set<String> superclasses = new HashSet<>();

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Says which design (an implementation under test) to load, and where its class is.
  *
- * @param name the full name of the class, and its parameters if it has any: {@code example.Pool(8,true)}
+ * @param name the full name of the class, followed by its constructor's arguments, if any: {@code example.Pool(8,true)}
  * @param classpath where to look besides pagetwin itself: jar files and directories
  * @param source the Java file from which pagetwin has compiled the class; null if the design was given as a class
  * @param testLoader the class loader of the JUnit test that has already loaded the design; null outside a test
@@ -27,14 +27,14 @@ record DesignRequest(
         List<Path> classpath,
         @Nullable DesignSource source,
         @Nullable ClassLoader testLoader) {
-    /** A request for a design that was compiled from its source, with parameters such as {@code (8,true)}. */
-    static DesignRequest forSource(DesignSource source, String parameters) {
-        return new DesignRequest(source.className() + parameters, source.classpath(), source, /* testLoader= */ null);
+    /** A request for a design that was compiled from source. {@code argumentText} is text such as {@code (8,true)}. */
+    static DesignRequest forSource(DesignSource source, String argumentText) {
+        return new DesignRequest(source.className() + argumentText, source.classpath(), source, /* testLoader= */ null);
     }
 
     /** A request to reload a class that a JUnit test has already loaded, with the arguments of its constructor. */
-    static DesignRequest forLoadedClass(Class<?> type, List<?> parameters) throws DesignException {
-        String name = type.getName() + DesignConstructors.formatArguments(type, parameters);
+    static DesignRequest forLoadedClass(Class<?> type, List<?> arguments) throws DesignException {
+        String name = type.getName() + DesignConstructors.formatArguments(type, arguments);
         return new DesignRequest(name, classpathOf(type), /* source= */ null, loaderOf(type));
     }
 
@@ -53,7 +53,7 @@ record DesignRequest(
         return Objects.requireNonNullElse(type.getClassLoader(), ClassLoader.getSystemClassLoader());
     }
 
-    /** The full name of the class, without the parameters. */
+    /** The full name of the class, without the constructor's arguments. */
     String className() {
         return DesignParameters.withoutParameters(name);
     }

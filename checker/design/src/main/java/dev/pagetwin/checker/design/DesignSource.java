@@ -15,21 +15,26 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * A design (an implementation under test) that the user has given as a Java source file, after it was compiled. The
- * classes lie in a temporary directory, which is deleted by {@link #discard}, or else when the JVM ends.
+ * The result of compiling a design (an implementation under test) that the user has given as a Java source file. The
+ * class files are in a temporary directory, which is deleted by {@link #discard}, or else when the JVM ends.
+ *
+ * <p>The static methods parse the value of {@code --design}, and compile the file. The value is a path, optionally
+ * followed by parameters for the constructor, as in {@code src/Pool.java(8,true)}.
  *
  * @param file the absolute path of the Java file
  * @param className the full name of the class that the file is named after
- * @param classes the temporary directory
+ * @param classes the temporary directory with the class files
  * @param libraries the user's class path
  * @param directories where the compiler has looked for sources, beginning with the file's own directory
  */
 public record DesignSource(Path file, String className, Path classes, List<Path> libraries, List<Path> directories) {
-    /** Matches a path that ends in {@code .java}, optionally followed by parameters in parentheses. */
-    private static final Pattern WITH_PARAMETERS = Pattern.compile(".*\\.java(\\([^/]*)?", Pattern.DOTALL);
+    /** Matches {@code src/Pool.java}, and also such a path followed by "(" and any text without a slash. */
+    private static final Pattern JAVA_FILE_AND_PARAMETERS = Pattern.compile(".*\\.java(\\([^/]*)?", Pattern.DOTALL);
 
+    /** Matches a Java identifier followed by {@code .java}. */
     private static final Pattern FILE_OF_CLASS =
             Pattern.compile("\\p{javaJavaIdentifierStart}\\p{javaJavaIdentifierPart}*\\.java");
+
     private static final String SUFFIX = ".java";
 
     /** The temporary directories that are not deleted yet. */
@@ -39,18 +44,20 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
         Runtime.getRuntime().addShutdownHook(new Thread(() -> TEMPORARY.forEach(DesignSource::delete), "classes end"));
     }
 
-    /** Whether the name of a design is a Java file, with or without parameters: {@code src/Pool.java(8,true)}. */
+    /** Whether the value of {@code --design} names a Java file, with or without parameters. */
     public static boolean namesJavaFile(String design) {
-        return WITH_PARAMETERS.matcher(design).matches();
+        return JAVA_FILE_AND_PARAMETERS.matcher(design).matches();
     }
 
-    /** The file in the name of a design that {@link #namesJavaFile} accepts. */
+    /**
+     * Returns {@code src/Pool.java} for {@code src/Pool.java(8,true)}. The text must satisfy {@link #namesJavaFile}.
+     */
     public static Path fileIn(String design) {
         return Path.of(
                 design.substring(0, design.length() - parametersIn(design).length()));
     }
 
-    /** The parameters after the file, with their parentheses; empty if there are none. */
+    /** Returns {@code (8,true)} for {@code src/Pool.java(8,true)}, and an empty string if there are no parameters. */
     public static String parametersIn(String design) {
         return design.endsWith(SUFFIX) ? "" : design.substring(design.lastIndexOf(SUFFIX + "(") + SUFFIX.length());
     }
@@ -85,9 +92,10 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
     }
 
     /**
-     * Compiles a file, with the sources that it needs from its own tree.
+     * Compiles a file, together with the other source files that it refers to.
      *
-     * @param searched gets each directory in which the compiler looks for sources, before any of its files is read
+     * @param searched is called with each directory in which the compiler looks for sources, before the compiler reads
+     *     any file in that directory
      * @throws BadInput as {@link #requireCompilable} does, or if the file does not declare a class that can be a design
      * @throws JavacError if javac finds an error
      */
@@ -100,6 +108,7 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
         Path classes = temporaryDirectory();
         try {
             String className = DesignCompiler.compile(file, directory, libraries, classes, noteSearched);
+            // Follow symbolic links in the file's directory, but keep the file's name, which is also the class's name.
             Path absolute = realPath(Directories.parent(file)).resolve(Directories.name(file));
             return new DesignSource(absolute, className, classes, List.copyOf(libraries), List.copyOf(directories));
         } catch (RuntimeException e) {

@@ -18,16 +18,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The file manager through which javac, run by {@link DesignCompiler}, finds the other sources that a user's Java file
- * refers to. The sources of the file's own package lie beside the file. Other packages are found only if the
- * directories are named after the package, as is usual. They are then looked up below the root of that source tree.
+ * refers to. Sources in the same package are looked up in the file's directory. Sources in other packages are looked up
+ * below the root of the source tree. For the file {@code src/com/arm/Pool.java} in the package {@code com.arm}, the
+ * root is {@code src}. If the file's directories do not match its package, there is no root, and other packages are not
+ * found.
  */
 final class DesignSourceTree extends ForwardingJavaFileManager<StandardJavaFileManager> {
     /** The directory of the user's file. */
     private final Path directory;
 
+    /** The package of the user's file. */
     private final String designPackage;
+    /** The root of the source tree, or null if there is none. */
     private final @Nullable Path root;
-    /** Gets each directory in which javac looks for sources. */
+    /** Is called with each directory in which javac looks for sources. */
     private final Consumer<Path> searched;
     /** The full class name of each source that was given to javac. */
     private final Map<JavaFileObject, String> classNames = new IdentityHashMap<>();
@@ -54,11 +58,12 @@ final class DesignSourceTree extends ForwardingJavaFileManager<StandardJavaFileM
                 : null;
     }
 
+    /** The directory in which to look for a package's sources; null if they are not to be looked for. */
     private @Nullable Path directoryOf(String packageName) {
         if (packageName.equals(designPackage)) {
             return directory;
         }
-        // The shared packages always come from pagetwin's jar, and never from the user's sources.
+        // pagetwin's own ("shared") packages always come from its jar, and never from the user's sources.
         if (root == null || DesignClassLoader.isShared(packageName + ".")) {
             return null;
         }

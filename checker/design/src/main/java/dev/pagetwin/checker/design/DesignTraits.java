@@ -12,13 +12,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Which hooks a user's design (the implementation under test) implements, and how they are configured. A hook is a
- * method of the design that the kernel calls. The traits decide on which machines a {@link UserDesign} is tested.
+ * method of the design that the modelled kernel calls. These traits decide on which modelled machines a
+ * {@link UserDesign} is tested.
  *
  * @param hasArchHooks whether the design saves and restores memory tags when pages are swapped
  * @param hasPageTableHooks whether the design changes page tables
- * @param hasTagStorageHooks whether the design manages the memory in which tags lie
- * @param savesAtUnmap whether it saves a page's tags when the page is unmapped, and not when it is written to swap
- * @param scrubs whether it zeroes the tags of every page that is zeroed, even outside tagged VMAs
+ * @param hasTagStorageHooks whether the design manages tag storage, which is the memory that holds the tags
+ * @param savesAtUnmap true if it saves a page's tags when the page is unmapped; false if it saves them at writeback
+ * @param scrubs whether zeroing a page always zeroes its tags too, even in a VMA that does not use tags
  * @param triesLocks whether its code may call a trylock method
  * @param asksForBbmLevel whether its code asks for the CPU's break-before-make level
  */
@@ -42,9 +43,9 @@ record DesignTraits(
     /**
      * Reads the traits from an instance of the design and from its bytecode.
      *
-     * @param code has read the design's bytecode, and so knows which methods the design calls
+     * @param bytecode the line coverage of the design, which also knows which methods the design's bytecode calls
      */
-    static DesignTraits read(DesignHooks sample, LineCoverage code) {
+    static DesignTraits read(DesignHooks sample, LineCoverage bytecode) {
         boolean savesAtUnmap = sample instanceof ArchHooks hooks && hooks.savesAtUnmap();
         boolean scrubs = sample instanceof ArchHooks hooks && hooks.scrubs();
         return new DesignTraits(
@@ -53,11 +54,11 @@ record DesignTraits(
                 sample instanceof TagStorageHooks,
                 savesAtUnmap,
                 scrubs,
-                code.mayCall(TRYLOCK_METHODS),
-                code.mayCall(BBM_LEVEL_METHOD));
+                bytecode.mayCall(TRYLOCK_METHODS),
+                bytecode.mayCall(BBM_LEVEL_METHOD));
     }
 
-    /** Adjusts a profile, which is the kernel's swap configuration, to when this design saves and zeroes tags. */
+    /** Returns the kernel's configuration (its profile), changed to match {@link #savesAtUnmap} and {@link #scrubs}. */
     Profile adjustProfile(Profile profile) {
         if (!hasArchHooks) {
             return profile;
@@ -69,17 +70,19 @@ record DesignTraits(
     /** Why the design cannot be tested on a machine of this size and configuration; null if it can. */
     @Nullable
     String skipReason(Bounds bounds) {
-        if (scrubs && !bounds.regions().isEmpty()) {
+        // Tag storage is dynamic if it may hold ordinary data while no tags need it. regions() lists the parts of
+        // memory with such storage. The list is empty if every page has fixed tag storage.
+        boolean hasRegions = !bounds.regions().isEmpty();
+        if (scrubs && hasRegions) {
             return "scrubs() needs tag storage for every page";
         }
-        // Tag storage is the memory that holds tags. It is dynamic if it may hold ordinary data while no tags need it.
-        // Only the machine's regions allow that, and only if their tag storage is not ALWAYS reserved for tags.
-        boolean hasDynamicStorage =
-                !bounds.regions().isEmpty() && bounds.profile().claim() != Profile.Claim.ALWAYS;
+        // With Claim.ALWAYS, even the storage of the regions is reserved for tags at boot, and so is not dynamic.
+        boolean hasDynamicStorage = hasRegions && bounds.profile().claim() != Profile.Claim.ALWAYS;
         // A contpte block is a group of adjacent PTEs that share a TLB entry. cont() is its number of PTEs.
         boolean hasContpteBlocks = bounds.cont() > 1;
         boolean runsPageTableHooks = hasPageTableHooks && hasContpteBlocks;
         boolean runsTagStorageHooks = hasTagStorageHooks && hasDynamicStorage;
+        // The test is worth running if the kernel would call any of the design's hooks.
         if (hasArchHooks || runsPageTableHooks || runsTagStorageHooks) {
             return null;
         }

@@ -20,9 +20,15 @@ final class MissingClass {
     private MissingClass() {}
 
     /**
-     * Returns the most helpful reason, as the end of an error message. In this order, it looks for a damaged jar, a
-     * class path entry that points too deep, the class in another package, its uncompiled source, and a class with a
-     * similar name.
+     * Returns the most helpful reason, as the end of an error message. The possible reasons are tried in this order:
+     *
+     * <ol>
+     *   <li>A jar is damaged.
+     *   <li>A class path entry names a package's directory, and not the directory above the packages.
+     *   <li>The class is in another package.
+     *   <li>The source file is there, but was not compiled.
+     *   <li>The name is misspelt.
+     * </ol>
      */
     static String explain(String className, List<Path> classpath) {
         List<String> classes = new ArrayList<>();
@@ -75,6 +81,7 @@ final class MissingClass {
         return false;
     }
 
+    /** The full names of the classes in a directory or jar, without pagetwin's own ("shared") classes. */
     private static List<String> classesIn(Path entry) throws IOException {
         List<String> files;
         if (Files.isDirectory(entry)) {
@@ -93,8 +100,10 @@ final class MissingClass {
                 .toList();
     }
 
+    /** Finds a source file on the class path that may declare the class; null if there is none. */
     private static @Nullable Path sourceOf(String className, List<Path> classpath) {
-        // A nested class lies in the file of its outermost class.
+        // A nested class is in the file of its outermost class, so try each part of the name. For "arm.Pool$Entry",
+        // these are arm.java, Pool.java and Entry.java.
         List<String> fileNames =
                 Stream.of(className.split("[.$]")).map(part -> part + ".java").toList();
         return classpath.stream()

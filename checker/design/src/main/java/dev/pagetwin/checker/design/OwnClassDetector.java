@@ -6,12 +6,13 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Guesses for the {@link DesignClassLoader} whether a class is the user's own, or belongs to a library that the user's
- * design needs. A class counts as the user's own in any of these cases:
+ * Guesses whether a class is part of the user's design (the implementation under test), or belongs to a library that
+ * the design uses. {@link DesignClassLoader} treats the two differently. A class counts as the user's own in any of
+ * these cases:
  *
  * <ul>
  *   <li>The class lies in a directory, and not in a jar.
- *   <li>Its package begins like the design's package.
+ *   <li>Its package starts with the same two parts as the design's package, such as {@code com.arm}.
  *   <li>It refers to pagetwin.
  * </ul>
  */
@@ -22,7 +23,7 @@ final class OwnClassDetector {
     /** The full name of the design's class. */
     private final String designName;
 
-    /** The answers so far, by package. */
+    /** Caches the results of {@link #isOwn}, by package. */
     private final Map<String, Boolean> ownByPackage = new ConcurrentHashMap<>();
 
     OwnClassDetector(String designName) {
@@ -30,8 +31,8 @@ final class OwnClassDetector {
     }
 
     /**
-     * Whether a class is the user's own. A package cannot be split between two loaders, so the first class that is
-     * asked about decides for its whole package.
+     * Whether a class is the user's own. All classes of a package must go to the same class loader. So the answer for
+     * the first class of a package is reused for the rest of that package.
      */
     boolean isOwn(String name, URL file) {
         String packageWithDot = name.substring(0, name.lastIndexOf('.') + 1);

@@ -30,20 +30,24 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A design (an implementation under test) that a user has written as a Java class. The kernel calls the design's
- * methods, which are called hooks. The class implements one or more of {@link ArchHooks}, {@link PageTableHooks} and
- * {@link TagStorageHooks}, and runs under the core mm code of pagetwin's reference implementation. {@code ArchHooks}
- * saves and restores arm64's memory tags when pages are swapped, {@code PageTableHooks} changes page tables, and
- * {@code TagStorageHooks} manages the memory in which tags lie.
+ * A design (an implementation under test) that a user has written as a Java class. The class supplies only
+ * <em>hooks</em>, which are methods that the modelled kernel calls. The rest of that kernel is pagetwin's own
+ * implementation. The class implements one or more of these interfaces:
+ *
+ * <ul>
+ *   <li>{@link ArchHooks} saves and restores arm64's memory tags when pages are swapped.
+ *   <li>{@link PageTableHooks} changes page tables.
+ *   <li>{@link TagStorageHooks} manages tag storage, which is the memory that holds the tags.
+ * </ul>
  *
  * <p>The static methods load a design in three steps:
  *
  * <ol>
  *   <li>A new {@link DesignClassLoader} loads the class. It rewrites the bytecode to detect hangs, check locks and
  *       measure line coverage. A class that a JUnit test has already loaded is therefore loaded a second time.
- *   <li>{@link DesignConstructors} finds the constructor for the parameters in the design's name.
- *   <li>The {@link Inspector} runs the design on some workloads, to learn in which fields it keeps saved tags. Later
- *       runs look for leaks in those fields.
+ *   <li>{@link DesignConstructors} finds the constructor for the parameters in a name such as {@code Pool(8,true)}.
+ *   <li>The {@link Inspector} runs the design on a few sample workloads, to learn in which fields the design keeps
+ *       saved tags. Later runs look for leaks in those fields.
  * </ol>
  *
  * <p>Each {@link #boot} then creates a new instance of the class, in a new kernel. The remaining methods answer the
@@ -66,7 +70,7 @@ public final class UserDesign implements Design {
     private final UserDesignBooter booter;
 
     private UserDesign(
-            DesignRequest request, DesignClassLoader loader, DesignInstantiator instantiator, boolean learnsLeaks)
+            DesignRequest request, DesignClassLoader loader, DesignInstantiator instantiator, boolean runsWorkloads)
             throws DesignException {
         this.classpath = List.copyOf(request.classpath());
         this.source = request.source();
@@ -79,20 +83,22 @@ public final class UserDesign implements Design {
         this.inspector = new Inspector(
                 instantiator::newInstanceUnchecked,
                 loader.loadedClasses,
-                learnsLeaks,
+                runsWorkloads,
                 traits.triesLocks(),
                 DesignLoadSteps.analyseLeakCheck(type, loader));
-        TestStaticsCheck testStatics = watchStaticFields(type, loader, request.testLoader());
-        testStatics.requireUnset();
-        this.booter = new UserDesignBooter(type.getSimpleName() + argumentText, instantiator, inspector, testStatics);
-        // The inspector has run the design without comparing it with the specification. The lines that have run so far
-        // are thus not tested, and must not count as covered.
+        TestStaticsCheck staticsCheck = watchStaticFields(type, loader, request.testLoader());
+        staticsCheck.requireUnset();
+        this.booter = new UserDesignBooter(type.getSimpleName() + argumentText, instantiator, inspector, staticsCheck);
+        // The inspector's workloads have run some lines of the design, but without comparing the results with the
+        // specification. Those lines must not count as covered.
         loader.lineCoverage().reset();
     }
 
     /**
-     * Prepares to detect a mistake of a JUnit test: setting a static field of the design. The test has its own copy of
-     * the class, so the reloaded class would not see the new value.
+     * Creates a check that a JUnit test does not set a static field of the design. Setting such a field is a mistake:
+     * the test changes only its own copy of the class, while pagetwin runs a reloaded copy.
+     *
+     * @param testLoader the class loader of the JUnit test; null outside a test, where there is nothing to check
      */
     private static TestStaticsCheck watchStaticFields(
             Class<?> type, DesignClassLoader loader, @Nullable ClassLoader testLoader) {
@@ -110,11 +116,11 @@ public final class UserDesign implements Design {
      * @param classpath where to look besides pagetwin itself: jar files and directories
      * @throws DesignException if there is no such class, or it is not a design
      * @throws Unsupported if the design has static state, or is not deterministic
-     * @throws BadInput if a property that the design declares is malformed
+     * @throws BadInput if the design declares a correctness property of its own, and the declaration is malformed
      */
     public static UserDesign load(String name, List<Path> classpath) throws DesignException {
         DesignRequest request = new DesignRequest(name, classpath, /* source= */ null, /* testLoader= */ null);
-        return load(request, /* learnsLeaks= */ true);
+        return load(request, /* runsWorkloads= */ true);
     }
 
     /**
@@ -124,7 +130,7 @@ public final class UserDesign implements Design {
      * @throws DesignException as {@link #load(String, List)} does
      */
     public static UserDesign load(DesignSource source, String parameters) throws DesignException {
-        return load(DesignRequest.forSource(source, parameters), /* learnsLeaks= */ true);
+        return load(DesignRequest.forSource(source, parameters), /* runsWorkloads= */ true);
     }
 
     /**
@@ -136,11 +142,11 @@ public final class UserDesign implements Design {
      * @throws BadInput if the test has set a static field that the design reads
      */
     public static UserDesign of(Class<?> type, List<?> parameters) throws DesignException {
-        return load(DesignRequest.forLoadedClass(type, parameters), /* learnsLeaks= */ true);
+        return load(DesignRequest.forLoadedClass(type, parameters), /* runsWorkloads= */ true);
     }
 
     /**
-     * Reloads a class without parameters.
+     * Reloads a class that a JUnit test has already loaded, and whose constructor takes no arguments.
      *
      * @throws DesignException as {@link #of(Class, List)} does
      */
@@ -149,34 +155,36 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * Loads a design without the inspector's workloads, so that no hook is called yet. Leaks in its fields then go
-     * unnoticed, so the result must not be used to decide PASS or FAIL. {@link DebuggerReplay} uses such a design, so
-     * that a debugger's breakpoint in a hook stops in the counterexample and not in the workloads.
+     * Loads a design without running the inspector's workloads. This is for {@link DebuggerReplay}, which replays a
+     * counterexample under a debugger. The workloads would hit the user's breakpoints before the replay has begun.
+     * Without the workloads, leaks in the design's fields go unnoticed. So do not use the result to decide PASS or
+     * FAIL.
      *
      * @param testLoader the class loader of the JUnit test that has already loaded the design; null outside a test
      * @throws DesignException as {@link #load} does
      */
     public static UserDesign loadWithoutLeakCheck(String name, List<Path> classpath, @Nullable ClassLoader testLoader)
             throws DesignException {
-        return load(new DesignRequest(name, classpath, /* source= */ null, testLoader), /* learnsLeaks= */ false);
+        return load(new DesignRequest(name, classpath, /* source= */ null, testLoader), /* runsWorkloads= */ false);
     }
 
     /**
-     * Reloads a class that a JUnit test has already loaded, without calling its hooks.
+     * Like {@link #of(Class, List)}, but does not run the inspector's workloads.
      *
      * @throws DesignException as {@link #of(Class, List)} does
      */
     public static UserDesign loadWithoutLeakCheck(Class<?> type, List<?> parameters) throws DesignException {
-        return load(DesignRequest.forLoadedClass(type, parameters), /* learnsLeaks= */ false);
+        return load(DesignRequest.forLoadedClass(type, parameters), /* runsWorkloads= */ false);
     }
 
-    /** @param learnsLeaks whether the inspector runs its workloads */
-    private static UserDesign load(DesignRequest request, boolean learnsLeaks) throws DesignException {
+    /** @param runsWorkloads whether the inspector runs its workloads, to learn where to look for leaks */
+    private static UserDesign load(DesignRequest request, boolean runsWorkloads) throws DesignException {
         DesignClassLoader loader = request.newLoader();
         Class<?> type = DesignLoadSteps.loadClass(request, loader);
         try {
             DesignLoadSteps.requireAllHooks(type);
-            return new UserDesign(request, loader, DesignConstructors.findMatching(type, request.name()), learnsLeaks);
+            DesignInstantiator instantiator = DesignConstructors.findMatching(type, request.name());
+            return new UserDesign(request, loader, instantiator, runsWorkloads);
         } catch (DesignException | BadInput e) {
             throw e;
         } catch (Throwable e) {
@@ -208,8 +216,9 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * The class path with which another process can repeat this run. A JUnit test has many jars on its class path.
-     * These jars are left out if the design has needed no class from any jar.
+     * The class path with which another process can repeat this run. It includes the entries of the parent loader,
+     * which in a JUnit test has many jars. The parent's jars are included only if the design has used a class from a
+     * jar.
      */
     public List<Path> classpath() {
         Stream<Path> inherited = DesignClassPath.entriesOf(loader.getParent()).stream()
@@ -223,9 +232,9 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * The names of the design's fields that still held unexplained objects after a run had freed all pages. These may
-     * be leaks. If the runs are spread over a cluster, the coordinating process adds the names that its workers have
-     * found to this set.
+     * The names of the design's fields that may leak: they still held objects after a run had freed all pages. The set
+     * is mutable. If the runs are spread over a cluster, the coordinating process adds the names that its workers have
+     * found.
      */
     Set<String> fieldsWithLeftovers() {
         return inspector.fieldsWithLeftovers();
@@ -248,7 +257,7 @@ public final class UserDesign implements Design {
         return booter.designName();
     }
 
-    /** Adjusts a profile, which is the kernel's swap configuration, to when this design saves and zeroes tags. */
+    /** Returns the kernel's configuration (its profile), changed to match how this design saves and zeroes tags. */
     @Override
     public Profile profile(Profile profile) {
         return traits.adjustProfile(profile);
@@ -263,7 +272,7 @@ public final class UserDesign implements Design {
         return false;
     }
 
-    /** Whether the author declares that the numbering of processes, pages and slots makes no difference. */
+    /** Whether the author declares that renumbering processes, pages or swap slots does not change the behaviour. */
     @Override
     public boolean declaresSymmetry() {
         return type.isAnnotationPresent(Symmetric.class);
@@ -293,8 +302,9 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * The CPU models to test. Only page table hooks depend on the CPU. If the design never asks for the
-     * break-before-make level, the strictest CPUs suffice, since the other CPUs only allow more.
+     * The CPU models to test. They differ in their break-before-make level, which says when a PTE must be invalidated
+     * before it is changed. That matters only to page table hooks. A design that never asks for the level behaves the
+     * same on all CPUs, so testing it on the strictest CPUs suffices.
      */
     @Override
     public List<Cpu> cpus() {
@@ -320,7 +330,7 @@ public final class UserDesign implements Design {
         return inspector.notes();
     }
 
-    /** The caveats that a PASS lists as "not tested". */
+    /** The remarks that the report of a PASS prints under "not tested". They do not change the verdict. */
     @Override
     public List<String> notTestedRemarks() {
         return inspector.notTestedRemarks();
@@ -330,6 +340,7 @@ public final class UserDesign implements Design {
     @Override
     public List<String> untestedParts() {
         List<String> untested = new ArrayList<>(inspector.untestedParts());
+        // A design that "scrubs" zeroes the tags of every page that the kernel zeroes.
         if (traits.scrubs() && managesTagStorage()) {
             untested.add("the hooks for tag storage never run, since scrubs() needs tag storage for every page");
         }
@@ -342,6 +353,7 @@ public final class UserDesign implements Design {
         return inspector.adviceForUntestedParts();
     }
 
+    /** The leaks that the inspector has already seen in its workloads. */
     @Override
     public List<String> knownBugs() {
         return inspector.knownLeaks();
@@ -358,6 +370,7 @@ public final class UserDesign implements Design {
         String suspects = linesWithIdentityHashes.isEmpty()
                 ? ""
                 : " at " + Phrases.first(SUSPECT_LINES_SHOWN, List.copyOf(linesWithIdentityHashes));
+        // "save and load" are the optional methods with which a design copies its state.
         return new Unsupported(type.getName() + ": the design is not deterministic: a failure does not repeat "
                 + "with the same steps; look for identity hash codes" + suspects
                 + ", the order of a hash table, or state that save and load miss");
@@ -379,7 +392,9 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * @throws BadInput if the design's constructor fails, or a hook does while the kernel boots
+     * Boots a kernel with a new instance of the design, on a machine of the given size and configuration.
+     *
+     * @throws BadInput if the design's constructor fails, or if a hook fails while the kernel boots
      * @throws RuntimeException if pagetwin's own code fails
      */
     @Override
@@ -387,7 +402,7 @@ public final class UserDesign implements Design {
         return booter.boot(bounds, /* recorder= */ null);
     }
 
-    /** Boots a kernel whose calls of the design go through a recorder, for the report of a failure. */
+    /** Like {@link #boot}, but records each call of a hook, so that the report of a failure can list the calls. */
     Kernel bootWithRecorder(Bounds bounds, HookRecorder recorder) {
         return booter.boot(bounds, recorder);
     }

@@ -19,19 +19,23 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Boots kernels for a {@link UserDesign}. Each kernel runs the core mm code of pagetwin's reference implementation,
- * and calls the hooks of a new instance of the user's class.
+ * Boots modelled kernels for a {@link UserDesign}, the user's class under test. Each kernel gets a new instance of that
+ * class, and calls its methods, the <em>hooks</em>. The rest of the kernel is {@link Reference}, pagetwin's own
+ * implementation.
  *
  * @param designName the name for messages, such as {@code Pool(8,true)}
- * @param inspector takes over the saving of each instance's state, and looks for leaks in it
- * @param testStatics detects that a JUnit test has set a static field of the design
+ * @param inspector copies the state of an instance when a search needs a snapshot, and looks for leaks in that state
+ * @param testStatics refuses the design if a JUnit test has set one of its static fields. The test would have changed
+ *     only its own copy of the class, and not the reloaded copy that pagetwin runs
  */
 record UserDesignBooter(
         String designName, DesignInstantiator instantiator, Inspector inspector, TestStaticsCheck testStatics) {
     /**
-     * Boots a kernel whose calls of the design go through the recorder, if there is one.
+     * Boots a kernel.
      *
-     * @throws BadInput if the design's constructor fails, or a hook does while the kernel boots
+     * @param bounds the size and configuration of the modelled machine
+     * @param recorder records each call of a hook; null to record nothing
+     * @throws BadInput if the design's constructor fails, or if a hook fails while the kernel boots
      * @throws RuntimeException if pagetwin's own code fails
      */
     Kernel boot(Bounds bounds, @Nullable HookRecorder recorder) {
@@ -39,6 +43,7 @@ record UserDesignBooter(
         testStatics.requireUnset();
         DesignHooks design = instantiator.newInstanceUnchecked();
         try {
+            // Booting already calls hooks, so start the detection of endless loops.
             HangDetector.resetBudget(Reference.geometry(bounds));
             return bootInstance(bounds, design, recorder);
         } catch (Throwable e) {
@@ -54,13 +59,14 @@ record UserDesignBooter(
     }
 
     private Kernel bootInstance(Bounds bounds, DesignHooks design, @Nullable HookRecorder recorder) {
-        // Collect the services: the kernel's objects to which the design may keep references. When the design's state
-        // is copied, the services must be left out.
+        // A service is an object of the kernel to which the design may keep a reference. The inspector needs a list of
+        // the services, so that it does not copy them as part of the design's state.
         List<Object> services = new ArrayList<>();
         DesignHooks calledHooks = recorder == null ? design : recorder.wrap(design, services::add);
-        // Paths is the table of the kernel's code paths. Replace the paths that must call the design's hooks.
+        // Paths is the table from which the kernel creates its parts. In this table, the parts that change page tables
+        // or manage the memory for tags call the design's hooks, if the design has such hooks.
         Paths paths = HookWiring.paths(calledHooks, design.getClass(), services::add);
-        // A design without ArchHooks gets the reference's hooks for saving and restoring tags.
+        // ArchHooks save and restore tags. If the design lacks them, use pagetwin's own.
         ArchHooks archHooks = calledHooks instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile());
         // Every page frame starts with non-zero tags, to expose a design that relies on zero tags in a new frame.
         Kernel kernel = Reference.bootWithStaleTags(bounds, archHooks, paths);

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Tells the reports of the module {@code model} where a user's class has come from. */
+/**
+ * Says where the code of a user's design (the implementation under test) comes from. Reports use this to find the
+ * design's source files, and to print a command that loads the design again.
+ */
 final class UserOrigin implements DesignOrigin {
     private final UserDesign design;
 
@@ -34,14 +37,18 @@ final class UserOrigin implements DesignOrigin {
         return source == null ? List.of() : source.directories();
     }
 
-    /** Names the design as the user has: by its source file, or by its class. */
+    /**
+     * The command-line arguments that load the design again: from its source file if the user gave one, else by class.
+     */
     @Override
     public List<String> loadArguments() {
         DesignSource source = design.source();
         if (source == null) {
             return arguments(design.fullName(), design.classpath());
         }
-        return arguments(source.file() + DesignParameters.parameterListOf(design.name()), source.libraries());
+        // The constructor's parameters as text, such as "(8,true)"; empty if there are none.
+        String parameters = DesignParameters.parameterListOf(design.name());
+        return arguments(source.file() + parameters, source.libraries());
     }
 
     private static List<String> arguments(String name, List<Path> classpath) {
@@ -56,24 +63,29 @@ final class UserOrigin implements DesignOrigin {
         return arguments;
     }
 
-    /** The digest covers this module too, since it rewrites the design's code. */
+    /**
+     * A hash that changes whenever the running code of the design does. pagetwin rewrites the design's bytecode, so the
+     * hash also covers the classes that do the rewriting.
+     */
     @Override
     public String digest() {
-        return Digest.of(
-                design.fullName(),
-                ClassFiles.digest(ClassFiles.locationsOf(UserDesign.class)),
-                ClassFiles.digest(design.classpath()));
+        List<Path> rewritingCode = ClassFiles.locationsOf(UserDesign.class);
+        return Digest.of(design.fullName(), ClassFiles.digest(rewritingCode), ClassFiles.digest(design.classpath()));
     }
 
     /**
-     * Renames a user's design that has the name of a built-in one. Otherwise its counterexample would replay on the
-     * built-in design.
+     * Called if the user's design has the same name as a design that is built into pagetwin. Returns another name to
+     * write in a counterexample, so that a replay does not pick the built-in design.
      */
     @Override
     public String resolveNameClash(String name) {
         return "my-" + name;
     }
 
+    /**
+     * Why {@code explore --symmetry} cannot merge states that differ only in how pages, slots or processes are
+     * numbered.
+     */
     @Override
     public String whySymmetryIsOff() {
         return "the design does not declare @Symmetric";

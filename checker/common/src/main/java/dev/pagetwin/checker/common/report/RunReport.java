@@ -19,13 +19,13 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Formats the result of a run as text, JSON or HTML. A failure is "new" unless it is expected, for instance because the
- * baseline file lists it.
+ * Formats the result of a run as text, JSON or HTML. A failure is either "known" or "new". A known failure is expected,
+ * for instance because the file given to {@code --baseline} lists it. Only a new failure fails the run.
  *
  * @param command the command that ran, such as "check"
  */
 public record RunReport(String command, RunResult result) {
-    /** Limits the failures in the summary, since one bug usually fails many replayed files in the same way. */
+    /** How many tests of one sort the short report shows. One bug usually fails many tests in the same way. */
     private static final int FAILURES_SHOWN = 3;
 
     /** The long text report: every test, and then what was tested. If {@code quiet}, only the new failures. */
@@ -35,7 +35,8 @@ public record RunReport(String command, RunResult result) {
                 .filter(test -> !quiet || test.isNewFailure())
                 .forEach(test -> lines.addAll(testLines(test, colours)));
         if (!quiet) {
-            lines.addAll(result.summary());
+            List<String> whatWasTested = result.summary();
+            lines.addAll(whatWasTested);
         }
         return lines;
     }
@@ -43,7 +44,7 @@ public record RunReport(String command, RunResult result) {
     /**
      * The short text report, in paragraphs:
      * <ol>
-     *   <li>the new failures: every failure with a counterexample, and the first few without;
+     *   <li>the new failures: all that have a counterexample, and the first few that have no counterexample;
      *   <li>if the run is inconclusive, the first few inconclusive tests that have details;
      *   <li>what was tested.
      * </ol>
@@ -57,7 +58,8 @@ public record RunReport(String command, RunResult result) {
                     .limit(FAILURES_SHOWN)
                     .forEach(test -> addParagraph(lines, testLines(test, colours)));
         }
-        addParagraph(lines, result.summary());
+        List<String> whatWasTested = result.summary();
+        addParagraph(lines, whatWasTested);
         return List.copyOf(lines);
     }
 
@@ -91,7 +93,7 @@ public record RunReport(String command, RunResult result) {
         }
     }
 
-    /** One test with its details. */
+    /** Formats one test: its name, its verdict and message, its details, and the path of its counterexample. */
     public static List<String> testLines(TestResult test, Colours colours) {
         List<String> lines = new ArrayList<>();
         lines.add(Output.oneLine(test.name()) + ":");
@@ -103,25 +105,24 @@ public record RunReport(String command, RunResult result) {
         return lines;
     }
 
-    /**
-     * The JSON report. The members that every report has come first, and then the members for the kind of code under
-     * test.
-     */
+    /** The JSON report, as a record whose components are the JSON members. */
     public Record json() {
+        Record extraMembers = result.json();
         return new Document(
                 command,
                 Output.lowerCaseName(result.verdict()),
                 result.lastLine(),
                 result.tests().stream().map(TestJson::of).toList(),
-                result.json() == null ? result.summary() : null,
-                result.json());
+                extraMembers == null ? result.summary() : null,
+                extraMembers);
     }
 
     /**
      * The top-level JSON object.
      *
      * @param because the last line of the text report
-     * @param target further members, which depend on the kind of code under test; they replace {@code summary}
+     * @param summary the lines that say what was tested; null if {@code target} is present
+     * @param target extra members that depend on the kind of code under test, such as a Java class or a kernel
      */
     private record Document(
             String command,
@@ -139,18 +140,24 @@ public record RunReport(String command, RunResult result) {
             @Json.OmitNull @Nullable String detail,
             @Json.Inline @Nullable FailureJson failure) {
         static TestJson of(TestResult test) {
-            // The detail of a failure is a part of its FailureJson.
-            boolean explained = test.verdict() != Verdict.FAIL && !test.detail().isEmpty();
+            // For a failure, FailureJson holds the detail instead.
+            boolean includesDetail = test.verdict() != Verdict.FAIL && !test.detail().isEmpty();
             return new TestJson(
                     test.name(),
                     Output.lowerCaseName(test.verdict()),
                     test.message(),
                     test.outcomes(),
-                    explained ? test.detail() : null,
+                    includesDetail ? test.detail() : null,
                     test.verdict() == Verdict.FAIL ? FailureJson.of(test) : null);
         }
     }
 
+    /**
+     * The JSON members that only a failed test has.
+     *
+     * @param signature a text that identifies the failure across runs
+     * @param counterexample the name of the counterexample's file, or null if no file was written
+     */
     private record FailureJson(
             String signature,
             boolean known,
@@ -166,7 +173,7 @@ public record RunReport(String command, RunResult result) {
         }
     }
 
-    /** Writes the index, and each test's own report and counterexample. */
+    /** Writes {@code index.html} to the directory, and also each test's HTML page and counterexample, if any. */
     public void writeHtml(Path directory, RunContext context) {
         for (TestResult test : result.tests()) {
             Supplier<String> html = test.html();
@@ -194,9 +201,7 @@ public record RunReport(String command, RunResult result) {
         return test.name().replaceAll("[^\\w.@-]", "-") + ".html";
     }
 
-    /**
-     * The HTML of {@code index.html}: the run's own page if the result provides a page, or else a table of the tests.
-     */
+    /** The HTML of {@code index.html}. The default is a table of the tests, but a result may bring its own renderer. */
     private String indexHtml() {
         Function<VerdictLine, String> customRenderer = result.html();
         if (customRenderer != null) {

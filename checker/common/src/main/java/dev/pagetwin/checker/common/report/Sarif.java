@@ -19,14 +19,17 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Writes failures as SARIF 2.1.0, the format from which code hosts annotate source lines. Each failure is a SARIF
- * result, each checked property is a rule, and a counterexample's steps are the code flow.
+ * Writes failures as SARIF 2.1.0, the format that sites such as GitHub read to annotate source lines. Each failure
+ * becomes a SARIF "result", each checked property a "rule", and the steps of a counterexample a "code flow".
  *
  * <p>The private records mirror the objects of the SARIF schema, and their components are its JSON keys.
  */
 public final class Sarif {
     /** The rule violated by a counterexample that no longer reproduces. */
     public static final String STALE = "StaleCounterexample";
+
+    /** The rule that the implementation and the specification agree. */
+    private static final String DIVERGENCE = "Divergence";
 
     private static final String SCHEMA = "https://json.schemastore.org/sarif-2.1.0.json";
 
@@ -76,11 +79,14 @@ public final class Sarif {
 
     private Sarif() {}
 
-    /** Renders the report. Code hosts replace an earlier report of the same {@code command}. */
+    /**
+     * Returns the SARIF log, ready to be written as JSON. The {@code command} becomes the id of the log, so that an
+     * upload replaces the earlier log of the same command.
+     */
     public static Record of(String command, List<TestResult> tests) {
         List<TestResult> findings = tests.stream().filter(Sarif::isFinding).toList();
         Map<String, String> rules = standardRules();
-        // If a finding violates a rule that rules() does not describe, add the rule, with its id as its description.
+        // Add any other rule that a finding violates. Such a rule has no description, so its id serves as one.
         findings.forEach(finding -> rules.putIfAbsent(ruleId(finding), ruleId(finding)));
         List<String> ids = List.copyOf(rules.keySet());
         List<Rule> described =
@@ -97,8 +103,8 @@ public final class Sarif {
     }
 
     /**
-     * Whether a test is reported. Every new failure is reported. Any other result is reported if it has a location in a
-     * file and is not a known failure.
+     * Whether a test appears in the log. Every new (unexpected) failure appears, and a known (expected) failure never
+     * does. A test that has not failed appears only if it points to a line of a file.
      */
     private static boolean isFinding(TestResult test) {
         return test.isNewFailure() || (test.location() != null && !test.isKnownFailure());
@@ -107,14 +113,16 @@ public final class Sarif {
     /** The description of each standard rule, by its id. */
     private static Map<String, String> standardRules() {
         Map<String, String> rules = new LinkedHashMap<>();
-        rules.put("Divergence", "The implementation does what the specification does.");
+        rules.put(DIVERGENCE, "The implementation does what the specification does.");
         rules.put("Representation", "The implementation's own representation is consistent.");
         rules.put("Crash", "The implementation throws nothing.");
         rules.put("Invariant", "Every property holds.");
         rules.put(STALE, "A committed counterexample reproduces as recorded.");
+        // Add the specification's properties. A monitor is a rule about the order of hardware events within a step. A
+        // design promise is a rule for a user's own class under test.
         Invariants.ALL.forEach(invariant -> rules.put(invariant.name(), invariant.sentence()));
         Monitors.ALL.forEach(monitor -> rules.put(monitor.name(), monitor.sentence()));
-        Stream.of(Liveness.values()).forEach(progress -> rules.put(progress.property(), progress.sentence()));
+        Stream.of(Liveness.values()).forEach(liveness -> rules.put(liveness.property(), liveness.sentence()));
         Stream.of(DesignPromise.values()).forEach(promise -> rules.put(promise.property(), promise.sentence()));
         return rules;
     }
@@ -123,11 +131,11 @@ public final class Sarif {
         return new Rule(id, id, new Message(sentence), new Configuration("error"));
     }
 
-    private static Result result(TestResult finding, int rule) {
+    private static Result result(TestResult finding, int ruleIndex) {
         TestResult.Location where = finding.location();
         return new Result(
                 ruleId(finding),
-                rule,
+                ruleIndex,
                 "error",
                 new Message(finding.message()),
                 where == null ? List.of() : List.of(location(where.file(), where.line(), /* message= */ "")),
@@ -135,9 +143,10 @@ public final class Sarif {
                 where == null || where.trace().isEmpty() ? null : List.of(flow(where)));
     }
 
+    /** The id of the violated rule. The location names the rule, so a finding without a location gets a default. */
     private static String ruleId(TestResult finding) {
         TestResult.Location where = finding.location();
-        return where == null ? "Divergence" : where.rule();
+        return where == null ? DIVERGENCE : where.rule();
     }
 
     private static Location location(String file, int line, String message) {
@@ -165,9 +174,9 @@ public final class Sarif {
     }
 
     /** A hash of the failure's signature, which is the text that identifies the failure across runs. */
-    private static Fingerprints fingerprint(String identity) {
+    private static Fingerprints fingerprint(String signature) {
         try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(identity.getBytes(StandardCharsets.UTF_8));
+            byte[] digest = MessageDigest.getInstance("SHA-256").digest(signature.getBytes(StandardCharsets.UTF_8));
             return new Fingerprints(HexFormat.of().formatHex(digest));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** A plain table: columns as wide as their widest cell, numbers to the right, two spaces between columns. */
+/** Formats a table as plain text. A column is as wide as its widest cell, unless its cells must wrap to fit a line. */
 public final class Table {
     private static final String COLUMN_SEPARATOR = "  ";
     /** The indentation of continuation lines in the first column. */
@@ -51,9 +51,10 @@ public final class Table {
         return lines(colours, Wrap.WIDTH);
     }
 
-    /** Like {@link #lines(Colours)}, within so many characters. */
+    /** Like {@link #lines(Colours)}, but with lines of at most {@code lineWidth} characters. */
     public List<String> lines(Colours colours, int lineWidth) {
         List<String> lines = new ArrayList<>();
+        // Each pass formats one part of the table: column 0, and the columns from nextColumn to endColumn - 1.
         int nextColumn = 1;
         do {
             int endColumn = endOfColumnsThatFit(nextColumn, lineWidth);
@@ -121,7 +122,7 @@ public final class Table {
         return heading.startsWith(">") ? heading.substring(1) : heading;
     }
 
-    /** Formats one row, omitting columns of width 0. */
+    /** Formats one row, omitting columns of width 0. A row takes several lines if a cell wraps. */
     private List<String> formatRow(List<String> cells, int[] widths) {
         List<List<String>> linesByColumn = new ArrayList<>();
         for (int i = 0; i < widths.length; i++) {
@@ -134,19 +135,21 @@ public final class Table {
         for (int lineNumber = 0; lineNumber < height; lineNumber++) {
             StringBuilder line = new StringBuilder();
             for (int i = 0; i < widths.length; i++) {
-                String part = lineNumber < linesByColumn.get(i).size()
-                        ? linesByColumn.get(i).get(lineNumber)
-                        : "";
-                String padding = " ".repeat(widths[i] - part.length());
+                List<String> cellLines = linesByColumn.get(i);
+                String text = lineNumber < cellLines.size() ? cellLines.get(lineNumber) : "";
+                String padding = " ".repeat(widths[i] - text.length());
                 boolean isRightAligned = headings.get(i).startsWith(">");
-                line.append(i == 0 || widths[i] == 0 ? "" : COLUMN_SEPARATOR)
-                        .append(isRightAligned ? padding + part : part + padding);
+                if (i > 0 && widths[i] > 0) {
+                    line.append(COLUMN_SEPARATOR);
+                }
+                line.append(isRightAligned ? padding + text : text + padding);
             }
             lines.add(line.toString().stripTrailing());
         }
         return lines;
     }
 
+    /** Wraps a cell at spaces. Each line after the first begins with {@code indent}. */
     private static List<String> wrapCell(String cell, int width, String indent) {
         if (cell.length() <= width) {
             return List.of(cell);
@@ -176,8 +179,8 @@ public final class Table {
     }
 
     /**
-     * The least width of a column, which is the length of its longest word. In the first column, a word that may start
-     * a continuation line counts with its indentation.
+     * The least width of a column, which is the length of its longest word. Column 0 indents the continuation lines of
+     * a cell. Any word but a cell's first may start such a line, so the indentation is added to its length.
      */
     private int widestWord(int column) {
         int widest = 1;

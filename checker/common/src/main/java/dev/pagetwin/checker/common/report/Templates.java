@@ -15,9 +15,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** Renders Mustache templates as self-contained HTML. */
+/** Renders Mustache templates as HTML pages that contain their own stylesheet and script. */
 public final class Templates {
-    /** HTML escaping keeps the data from closing its script element. */
+    /** By default, Gson escapes angle brackets. Embedded JSON thus cannot close the script element around it. */
     private static final Gson GSON = new GsonBuilder().serializeNulls().create();
 
     private static final Mustache.Compiler COMPILER = Mustache.compiler()
@@ -26,37 +26,42 @@ public final class Templates {
             .emptyStringIsFalse(true)
             .zeroIsFalse(true);
 
+    /** The partials (included templates) that all pages share. They are resources in this class's package. */
     private static final Set<String> SHARED_PARTIALS = Set.of("head", "sections");
 
     private Templates() {}
 
     /**
-     * Renders a template that is a resource beside {@code owner}, with the stylesheet and script inlined. Lines end in
-     * LF.
+     * Renders a template, and inlines the common stylesheet and the given script. Lines end in LF.
      *
-     * @param script the name of a script resource beside {@code owner}, or empty
+     * @param owner the class in whose package the template and the script are resources
+     * @param template the name of the template's resource, without {@code .mustache}
+     * @param model the values of the template's variables
+     * @param script the name of the script's resource, or empty for no script
      */
     public static String page(Class<?> owner, String template, Map<String, Object> model, String script) {
-        return page(owner, template, model, script, "");
+        return page(owner, template, model, script, /* stylesheet= */ "");
     }
 
-    /** Renders a template with a stylesheet of its own, which follows the common one. */
+    /**
+     * Like the other {@code page}, but appends {@code stylesheet}, a resource of the owner, to the common stylesheet.
+     */
     public static String page(
             Class<?> owner, String template, Map<String, Object> model, String script, String stylesheet) {
         String style = Resource.text(Templates.class, "page.css")
                 + (stylesheet.isEmpty() ? "" : Resource.text(owner, stylesheet));
         String code = script.isEmpty() ? "" : Resource.text(owner, script);
         Map<String, Object> variables = new HashMap<String, Object>(model);
+        // "controls" is the HTML of interactive controls. Only a page served by "pagetwin show --serve" has them.
         variables.putIfAbsent("controls", "");
         variables.put("style", style);
         variables.put("script", code);
-        // The Content Security Policy allows only this stylesheet and script, unless the page has a server's controls.
+        // The page's Content Security Policy lists these hashes, to allow the inlined stylesheet and script.
         variables.put("styleHash", hash(style));
         variables.put("scriptHash", hash(code));
-        return COMPILER.withLoader(
-                        partial -> template(SHARED_PARTIALS.contains(partial) ? Templates.class : owner, partial))
-                .compile(template(owner, template))
-                .execute(variables);
+        Mustache.TemplateLoader partials =
+                name -> template(SHARED_PARTIALS.contains(name) ? Templates.class : owner, name);
+        return COMPILER.withLoader(partials).compile(template(owner, template)).execute(variables);
     }
 
     /** One-line JSON, safe inside a script element. */

@@ -11,14 +11,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The known failures of {@code --baseline}, which do not fail a run. The file has one signature per line, and a
- * signature is a text that identifies a failure across runs.
+ * The known failures, which do not fail a run. They are listed in the file given to {@code --baseline}, which has one
+ * signature per line. A signature is a text that identifies a failure across runs.
  *
  * @param isBeingRecorded whether this run creates the baseline, and so accepts every failure
  */
 public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
     public static final Baseline NONE = new Baseline(Set.of(), /* isBeingRecorded= */ false);
 
+    /** Matches a line that Git leaves in a file with a merge conflict, such as "=======". */
     private static final Pattern CONFLICT_MARKER = Pattern.compile("(<{7,}|={7,}|>{7,}|\\|{7,})( .*)?");
 
     /**
@@ -33,8 +34,8 @@ public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
     /**
      * Reads a baseline and checks each signature, or starts recording if the file does not exist.
      *
-     * @param check returns the signature as a run would spell it, or throws {@link IllegalArgumentException} with
-     *     what it found and what it expected
+     * @param check validates a signature and returns its normalised form. For an invalid signature, it throws
+     *     {@link IllegalArgumentException} with a message of the form "found X, expected Y"
      * @throws BadInput if the file cannot be read, or has a conflict marker or a signature that fails the check
      */
     public static Baseline read(Path file, UnaryOperator<String> check) {
@@ -93,8 +94,8 @@ public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
         List<TestResult> tests = result.tests().stream()
                 .map(test -> test.isNewFailure() && accepts(test.signature()) ? test.asKnown() : test)
                 .toList();
-        // If a failure has become known, the old conclusion is out of date. An empty conclusion makes the last line
-        // count the tests instead.
+        // The conclusion is the text after the verdict on the run's last line. If a failure has become known, that text
+        // is out of date. Clear it, so that the last line counts the tests instead.
         String conclusion = tests.equals(result.tests()) ? result.conclusion() : "";
         return new RunResult(
                 tests, result.summary(), conclusion, result.json(), result.html(), result.hasCompleteReport());

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Writes files and formats messages. I/O errors become {@link BadInput}. */
+/** Writes files and formats messages. An I/O error becomes {@link BadInput}, the exception for a user's mistake. */
 public final class Output {
     private Output() {}
 
@@ -46,6 +46,8 @@ public final class Output {
     /**
      * Rejects an unwritable file before the run starts.
      *
+     * @param option the command-line option that names the file, for the error message
+     * @param file null if the option was not given; nothing is checked then
      * @throws BadInput if the path is a directory, device, pipe or socket, or its directory is not writable
      */
     public static void checkWritableFile(String option, @Nullable Path file) {
@@ -89,7 +91,7 @@ public final class Output {
         return reason == null ? e.getClass().getSimpleName() : reason.toLowerCase(Locale.ROOT);
     }
 
-    /** Removes line breaks and terminal control characters. */
+    /** Joins the lines of a text with spaces, and replaces each unprintable character with a question mark. */
     public static String oneLine(String text) {
         StringBuilder line = new StringBuilder();
         text.strip().replaceAll("\\R\\s*", " ").codePoints().forEach(c -> {
@@ -100,7 +102,7 @@ public final class Output {
         return line.toString();
     }
 
-    /** The name of a constant as options show it. */
+    /** The name of an enum constant in lower case, as it is written on the command line and in JSON. */
     public static String lowerCaseName(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
     }

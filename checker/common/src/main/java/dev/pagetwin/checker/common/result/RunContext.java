@@ -6,15 +6,18 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The settings and services that every target gets.
+ * The settings and services for one run of a command, whichever kind of code it tests: a Java class, a C file or a
+ * kernel.
  *
- * @param threads the number of threads, or null for the target's default
+ * @param budget how long to search, as a time or a number of steps
+ * @param threads the number of threads, or null for the default
  * @param out the directory for counterexamples; it may not exist yet
- * @param html whether an HTML report will be written, so that work for it alone is worth doing
- * @param progress receives the activity, the work done and the total, which is 0 if unknown
- * @param stop set by Ctrl-C: return the results so far
- * @param baseline known failures, which need no shrinking and should not end the search
- * @param errors receives input and output errors that do not end the run; they are printed last, with exit code 2
+ * @param html whether an HTML report will be written. If not, the run can skip work that only that report needs
+ * @param progress receives updates on how much of the work is done
+ * @param stop is set when the user presses Ctrl-C. The run should then return the results that it has so far
+ * @param baseline the known failures. A search should neither shrink such a failure nor stop because of it
+ * @param errors receives the messages of I/O errors that do not end the run. They are printed last, and make the exit
+ *     code 2
  */
 public record RunContext(
         Budget budget,
@@ -42,12 +45,15 @@ public record RunContext(
         return new RunContext(other, seed, threads, out, html, progress, stop, baseline, errors);
     }
 
-    /** Whether a result fails the run: it is a new failure that the baseline does not accept. */
+    /** Whether a test has failed, and its failure is neither marked as known nor listed in the baseline. */
     public boolean failsRun(TestResult test) {
         return test.isNewFailure() && !baseline.accepts(test.signature());
     }
 
-    /** Runs an action that writes a file, and returns whether it succeeded. A full disk must not lose the results. */
+    /**
+     * Runs an action that writes a file, and returns whether it succeeded. An error goes to {@link #errors} and is not
+     * thrown, so that a full disk does not cost the user the results of the run.
+     */
     public boolean tryWrite(Runnable writer) {
         try {
             writer.run();

@@ -6,14 +6,16 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The results of a run.
+ * The results of all tests in one run of a command, and what the reports need to present them. The output of a run ends
+ * with a <em>last line</em> that gives the verdict and its reason, such as "PASS: 1 test passed".
  *
  * @param summary lines that say what was tested
- * @param conclusion the text after the verdict on the last line; if empty, the tests are counted there
- * @param json further members of the JSON report, or null; wall-clock figures go last, under {@code timing}
- * @param html renders the run's HTML report, given its last line; null for a table of the tests
- * @param hasCompleteReport whether the run has a separate report of all its tests. The summary then refers to that
- *     report, and the last line is printed without wrapping
+ * @param conclusion the reason on the last line; if empty, {@link #counts} is used instead
+ * @param json a record whose components are added to the JSON report, or null. By convention, measured times go in its
+ *     last component, named {@code timing}
+ * @param html renders the run's HTML report, given the last line; null to get a plain table of the tests
+ * @param hasCompleteReport whether the run has a separate report of all its tests. If so, the short text report refers
+ *     to it for omitted failures, and the last line is printed without wrapping
  */
 public record RunResult(
         List<TestResult> tests,
@@ -52,7 +54,7 @@ public record RunResult(
         return new RunResult(tests, List.of()).verdict();
     }
 
-    /** Whether a test has a new failure. */
+    /** Whether any test has a new (unexpected) failure. */
     public boolean hasFailed() {
         return tests.stream().anyMatch(TestResult::isNewFailure);
     }
@@ -68,7 +70,8 @@ public record RunResult(
     }
 
     /**
-     * Counts the tests by verdict, as in "3 PASS, 1 FAIL (1 known)". For an inconclusive run, its reason comes first.
+     * Counts the tests by verdict, as in "3 PASS, 1 FAIL (1 known)". A known failure is an expected failure. If the run
+     * is inconclusive, the text begins with the message of the first inconclusive test.
      */
     public String counts() {
         long known = tests.stream().filter(TestResult::isKnownFailure).count();
@@ -81,8 +84,8 @@ public record RunResult(
         }
         for (Verdict verdict : Verdict.values()) {
             if (count(verdict) > 0) {
-                parts.add(count(verdict) + " " + verdict
-                        + (verdict == Verdict.FAIL && known > 0 ? " (" + known + " known)" : ""));
+                String knownNote = verdict == Verdict.FAIL && known > 0 ? " (" + known + " known)" : "";
+                parts.add(count(verdict) + " " + verdict + knownNote);
             }
         }
         return String.join(", ", parts);
@@ -92,7 +95,10 @@ public record RunResult(
         return tests.stream().filter(test -> test.verdict() == verdict).count();
     }
 
-    /** The same results from a run that was interrupted, which never passes. */
+    /**
+     * Returns these results for a run that was interrupted. Such a run must not pass, so an inconclusive test is added,
+     * unless there already is one.
+     */
     public RunResult interrupted() {
         if (count(Verdict.INCONCLUSIVE) > 0) {
             return this;

@@ -6,16 +6,19 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of one test, such as a replayed file or a random search.
+ * The result of one test, such as the replay of a counterexample, or a random search.
  *
  * @param message one line: the failure, or the reason for SKIP or INCONCLUSIVE
- * @param signature one line that identifies a failure across runs, for the baseline
- * @param title a short name of the failure for the run's last line, where failures with the same title count as one
+ * @param signature one line that identifies a failure across runs. The file of known failures ({@code --baseline})
+ *     lists such lines
+ * @param title a short name of the failure. The last line of a run's output names the failures by their titles, and
+ *     counts equal titles once
  * @param detail further text, possibly empty
- * @param counterexample the file written for this failure
- * @param location where the SARIF report points
- * @param html renders a self-contained HTML report of this test
- * @param outcomes for a litmus test, the table of observed outcomes; {@code detail} has the same table as text
+ * @param counterexample the file written for this failure, or null
+ * @param location the line of a file that the SARIF report annotates, or null
+ * @param html renders a self-contained HTML report of this test; null if the test has no such report
+ * @param outcomes for a litmus test (a short program that is run many times), the table of the values that its runs
+ *     observed; else null. {@code detail} has the same table as text
  * @param excuse why a FAIL or an INCONCLUSIVE does not count against the code under test; usually {@code NONE}
  */
 public record TestResult(
@@ -35,14 +38,20 @@ public record TestResult(
         NONE,
         /** The failure is expected, and so does not fail the run. */
         KNOWN,
-        /** The test is inconclusive only because the model cannot answer it. */
+        /** The test is inconclusive only because it asks something that pagetwin's model of Linux cannot answer. */
         BEYOND_MODEL
     }
 
-    /** A line of a file, counted from 1, with the rule violated there and the steps that lead to it. */
+    /**
+     * Where a failure is reported.
+     *
+     * @param line counted from 1
+     * @param rule the name of the violated property
+     * @param trace the steps that lead to the failure; may be empty
+     */
     public record Location(String file, int line, String rule, List<Step> trace) {}
 
-    /** A step on a line of the location's file. */
+    /** One step of a {@link Location}'s trace. {@code line} is the line of that location's file that holds the step. */
     public record Step(int line, String text) {}
 
     /** A result whose signature is its name and message. */
@@ -67,7 +76,7 @@ public record TestResult(
                 name, verdict, message, signature, title, detail, counterexample, location, html, outcomes, excuse);
     }
 
-    /** Sets a signature that is also the title. */
+    /** Sets both the signature and the title to this text. */
     public TestResult withSignature(String signature) {
         return withSignature(signature, signature);
     }
@@ -117,7 +126,7 @@ public record TestResult(
         return excuse == Excuse.KNOWN;
     }
 
-    /** Whether the test is inconclusive only because the model cannot answer it. */
+    /** Whether the test is inconclusive only because pagetwin's model of Linux cannot answer its question. */
     public boolean isBeyondModel() {
         return excuse == Excuse.BEYOND_MODEL;
     }
@@ -134,7 +143,7 @@ public record TestResult(
         return verdict == Verdict.INCONCLUSIVE;
     }
 
-    /** The result word and the message. */
+    /** The verdict and the message, as in "FAIL (known): message". */
     public String text() {
         return verdict + (isKnownFailure() ? " (known)" : "") + (message.isEmpty() ? "" : ": " + message);
     }

@@ -13,17 +13,20 @@ public final class Wrap {
 
     private Wrap() {}
 
-    /** Wraps text after a prefix, with a hanging indent. */
+    /** Wraps text at spaces. The first line begins with the prefix, and later lines are indented by its length. */
     public static List<String> words(String prefix, String text) {
         return words(prefix, text, WIDTH);
     }
 
-    /** Wraps at another width. */
+    /** Like {@link #words(String, String)}, but with the given width in place of {@link #WIDTH}. */
     public static List<String> words(String prefix, String text, int width) {
         return pieces(prefix, List.of(text.split(" ")), " ", width);
     }
 
-    /** Wraps pieces separated by {@code gap}, splitting a piece only if it exceeds a line. */
+    /**
+     * Like {@link #words(String, String)}, but for pieces of text that may contain spaces. Pieces on the same line are
+     * separated by {@code gap}. A piece is split only if it is too long for a line of its own.
+     */
     public static List<String> pieces(String prefix, List<String> pieces, String gap) {
         return pieces(prefix, pieces, gap, WIDTH);
     }
@@ -50,7 +53,7 @@ public final class Wrap {
         return indented;
     }
 
-    /** Splits a piece into parts that fit: at a space if possible, else after a bar or a comma, else anywhere. */
+    /** Splits a piece into parts that fit: at a space if possible, else after a '|' or a comma, else anywhere. */
     private static List<String> splitToFit(String piece, int room) {
         List<String> parts = new ArrayList<>();
         String rest = piece;

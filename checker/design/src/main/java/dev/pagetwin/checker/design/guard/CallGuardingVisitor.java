@@ -13,22 +13,24 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Rewrites one method of a design (the implementation under test) for {@link GuardWriter}, wherever the method uses a
- * dangerous part of the JDK:
+ * An ASM visitor that rewrites one method of a user's design (the implementation under test). {@link GuardWriter}
+ * creates such a visitor for each method of a class. The visitor handles three dangerous uses of the JDK:
  *
  * <ul>
- *   <li>A call such as {@code System.exit} is redirected to its {@link CallGuard}, which runs in its place.
+ *   <li>A call such as {@code System.exit} is redirected to a <em>guard</em> ({@link CallGuard}), which is code that
+ *       runs in place of the JDK's method.
  *   <li>Before {@code new Random()}, {@code System.in} and the like, a <em>refusal</em> is inserted: a call that ends
  *       the test with a message.
- *   <li>A call that may return an identity hash code stays, and its line is reported.
+ *   <li>A call that may return an identity hash code is left unchanged, but its line is recorded.
  * </ul>
  */
 final class CallGuardingVisitor extends MethodVisitor {
     private static final String CALL_GUARDS_CLASS = Type.getInternalName(CallGuards.class);
 
     /**
-     * The bootstrap method {@link CallGuards#link}. Its last three parameters are the original method, the index of its
-     * guard, and the source location of the call.
+     * The bootstrap method {@link CallGuards#link}. A guarded call becomes an {@code invokedynamic} instruction, and
+     * the JVM calls this method to connect the instruction to its guard. The last three parameters are the original
+     * method, the index of the guard, and the source location of the call.
      */
     private static final Handle LINK = new Handle(
             Opcodes.H_INVOKESTATIC,
@@ -52,7 +54,7 @@ final class CallGuardingVisitor extends MethodVisitor {
     private static final Set<String> IDENTITY_HASHES =
             Set.of("java/lang/System.identityHashCode", "java/lang/Object.hashCode");
 
-    /** The index of the lambda's body among the bootstrap arguments of {@code LambdaMetafactory}. */
+    /** The index of the method to call among the bootstrap arguments of {@code LambdaMetafactory}. */
     private static final int LAMBDA_BODY = 1;
 
     /** The rewriter of the class that this method belongs to. */
@@ -87,7 +89,8 @@ final class CallGuardingVisitor extends MethodVisitor {
         Handle method = new Handle(AsmHandles.handleKind(opcode), owner, name, descriptor, isInterface);
         OptionalInt guardIndex = classWriter.findGuard(method);
         if (guardIndex.isPresent() && !isClockReadInLibraryInitialiser(method)) {
-            // Replace the call. The arguments after LINK are passed to that bootstrap method.
+            // Replace the call with an invokedynamic, whose first parameter is the receiver, if there is one. The JVM
+            // passes the three arguments after LINK to that bootstrap method.
             super.visitInvokeDynamicInsn(
                     name,
                     AsmHandles.staticDescriptor(method, Type.getObjectType(owner)),
@@ -97,9 +100,10 @@ final class CallGuardingVisitor extends MethodVisitor {
                     classWriter.locationOf(line));
             return;
         }
-        String refusal = NondeterminismGuards.messageForConstructor(method);
-        if (refusal != null) {
-            emitRefusal(refusal);
+        // The message is null unless the method is a nondeterministic constructor.
+        String refusalMessage = NondeterminismGuards.messageForConstructor(method);
+        if (refusalMessage != null) {
+            emitRefusal(refusalMessage);
         } else if (IDENTITY_HASHES.contains(owner + "." + name)) {
             classWriter.reportIdentityHash(line);
         } else if (owner.equals("java/lang/reflect/Method") && name.equals("invoke")) {
@@ -110,8 +114,8 @@ final class CallGuardingVisitor extends MethodVisitor {
 
     /**
      * Emits {@code CallGuards.beforeInvoke(method)} before a call of {@code method.invoke(target, arguments)}, since a
-     * call by reflection could reach {@code System.exit} too. {@code invoke} itself cannot be moved into a guard,
-     * because it checks its caller's access.
+     * call by reflection could reach {@code System.exit} too. {@code invoke} cannot be redirected to a guard like other
+     * calls. It checks the access rights of its caller, so the caller must remain the design.
      */
     private void emitCheckOfReflectiveCall() {
         // Copy the method to the top of the operand stack. The stack starts as "method, target, arguments", and each
@@ -156,7 +160,8 @@ final class CallGuardingVisitor extends MethodVisitor {
                 && constants[LAMBDA_BODY] instanceof Handle method
                 && isGuardedOrRefused(method)) {
             Type[] captured = Type.getArgumentTypes(descriptor);
-            // A bound reference, such as lock::lock, captures its receiver.
+            // A bound reference, such as myLock::unlock, captures its receiver. The receiver's type is then
+            // captured[0].
             Type receiver = captured.length > 0 ? captured[0] : Type.getObjectType(method.getOwner());
             String lambdaDescriptor = AsmHandles.staticDescriptor(method, receiver);
             newConstants[LAMBDA_BODY] = classWriter.addLambda(method, lambdaDescriptor, methodName, line);

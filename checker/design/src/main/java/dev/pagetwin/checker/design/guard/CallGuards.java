@@ -19,9 +19,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code System.exit}.
  *
  * <p>{@link #ALL} lists every {@link CallGuard}. {@link CallGuardingVisitor} and {@link WorkCountingVisitor} rewrite
- * the design's bytecode so that it calls the public methods of this class. They name those methods in strings.
+ * the design's bytecode so that it calls the public methods of this class. The visitors name these methods in strings,
+ * so renaming a method here means changing those strings too.
  */
 public final class CallGuards {
+    /** The guards for the methods that end the process. Each string is a regular expression for method names. */
     private static final List<CallGuard> EXITS = List.of(
             new CallGuard(System.class, "exit", call -> exit(call.name())),
             new CallGuard(Runtime.class, "exit|halt", call -> exit(call.name())));
@@ -33,14 +35,18 @@ public final class CallGuards {
 
     private CallGuards() {}
 
-    /** Fails the running hook (a method of the design), which has tried to end the process. */
+    /**
+     * Fails the test, since the design has tried to end the process. Always throws; a guard just needs a return type.
+     */
     private static Object exit(String method) {
+        // The hang detector completes the message with the name of the design's running method.
         throw HangDetector.abortAsFailure("calls " + method + " in");
     }
 
     /**
      * The bootstrap method of the {@code invokedynamic} instruction that replaces a guarded call. The JVM calls it once
-     * for each such instruction. The result packs the arguments into an array and passes them to {@link Site#call}.
+     * for each such instruction. The returned call site packs the call's arguments into an array, and passes the array
+     * to {@link Site#call}.
      *
      * @param original the method that the design meant to call
      * @param guard the index of the call's guard in {@link #ALL}
@@ -51,13 +57,18 @@ public final class CallGuards {
             MethodHandles.Lookup caller, String name, MethodType type, MethodHandle original, int guard, String place)
             throws ReflectiveOperationException {
         Site site = new Site(ALL.get(guard), caller.revealDirect(original), original.asFixedArity(), place);
-        MethodHandle guarded = MethodHandles.lookup()
-                .bind(site, "call", MethodType.methodType(Object.class, Object[].class))
-                .asCollector(Object[].class, type.parameterCount());
+        MethodHandle siteCall =
+                MethodHandles.lookup().bind(site, "call", MethodType.methodType(Object.class, Object[].class));
+        MethodHandle guarded = siteCall.asCollector(Object[].class, type.parameterCount());
         return new ConstantCallSite(MethodHandles.explicitCastArguments(guarded, type));
     }
 
-    /** One guarded call in the design's code. {@link #link} finds the method {@code call} by its name. */
+    /**
+     * One guarded call in the design's code. {@link #link} finds the method {@code call} by its name.
+     *
+     * @param method describes the method that the design meant to call
+     * @param original invokes that method
+     */
     private record Site(CallGuard guard, MethodHandleInfo method, MethodHandle original, String place) {
         @Nullable
         Object call(Object[] arguments) throws Throwable {
@@ -93,19 +104,20 @@ public final class CallGuards {
     }
 
     /**
-     * Called at the start of a catch block. A design may handle its own exceptions. It may not swallow what would be an
-     * oops in a kernel: a failed assertion, a JVM error such as a stack overflow, or the misuse of a kernel service.
+     * Called at the start of each catch block in the design. A design may handle its own exceptions. But it must not
+     * swallow an error that would be an oops in a real kernel. Such errors are a failed assertion, a JVM error such as
+     * a stack overflow, and an invalid call from the design into the modelled kernel.
      *
-     * @throws RuntimeException or an error, if the design may not catch it
+     * @throws RuntimeException or an error, if the design must not catch {@code thrown}
      */
     public static void beforeCatch(Throwable thrown) {
-        if (thrown instanceof AssertionError || thrown instanceof VirtualMachineError || isMisuseOfService(thrown)) {
+        if (thrown instanceof AssertionError || thrown instanceof VirtualMachineError || isInvalidKernelCall(thrown)) {
             throw HangDetector.abort(thrown);
         }
     }
 
-    /** Whether pagetwin's implementation has thrown this to reject a call by the design. */
-    private static boolean isMisuseOfService(Throwable thrown) {
+    /** Whether the modelled kernel has thrown this exception to reject a call from the design. */
+    private static boolean isInvalidKernelCall(Throwable thrown) {
         if (!(thrown instanceof IllegalStateException || thrown instanceof IllegalArgumentException)) {
             return false;
         }

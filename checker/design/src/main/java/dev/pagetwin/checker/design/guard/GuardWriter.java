@@ -13,18 +13,18 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Rewrites one class file of a design (a user's implementation under test) or of its libraries, with the ASM library.
- * The aim is that the design cannot end the JVM, hang, or behave differently from run to run unnoticed. Each method
- * passes through three visitors:
+ * Rewrites one class file of a user's design (the implementation under test) or of its libraries, using ASM. If the
+ * rewritten code tries to end the JVM, hangs, or does something nondeterministic, pagetwin notices. Each method passes
+ * through three visitors:
  *
  * <ol>
- *   <li>{@link CallGuardingVisitor} redirects calls to guards. A <em>guard</em> ({@link CallGuard}) is code that runs
- *       in place of a JDK method such as {@code System.exit}. The call becomes an {@code invokedynamic}, which
- *       {@link CallGuards#link} connects to the guard. This visitor also inserts <em>refusals</em>. A refusal is a call
- *       that ends the test with a message. It is placed before {@code new Random()}, {@code System.in} and the like.
+ *   <li>{@link CallGuardingVisitor} redirects dangerous calls to guards. A <em>guard</em> ({@link CallGuard}) is code
+ *       that runs in place of a JDK method such as {@code System.exit}. The redirected call is an
+ *       {@code invokedynamic} instruction. This visitor also makes {@code new Random()}, {@code System.in} and the like
+ *       end the test with a message.
  *   <li>{@link MonitorReportingVisitor} reports each use of {@code synchronized} to pagetwin's checks of locking.
  *       Libraries skip this visitor.
- *   <li>{@link WorkCountingVisitor} counts the method's work, to detect hangs.
+ *   <li>{@link WorkCountingVisitor} makes the method count its loop iterations and returns, to detect hangs.
  * </ol>
  *
  * <p>A class file from before Java 7 cannot have {@code invokedynamic}, and passes only through
@@ -36,9 +36,10 @@ public final class GuardWriter extends ClassVisitor {
 
     private final ClassReader original;
     private final GuardFinder guards;
-    /** Gets the file and line of each call that may return an identity hash code. */
+    /** Receives the file and line of each call that may return an identity hash code, which differs from run to run. */
     private final Consumer<String> identityHashes;
 
+    /** Whether the class belongs to a library, and not to the design itself. */
     private final boolean inLibrary;
     /** The name of the class's source file, for messages; the class's name if the class file does not record it. */
     private String sourceFile;
@@ -57,7 +58,8 @@ public final class GuardWriter extends ClassVisitor {
     /**
      * Returns the rewritten class file.
      *
-     * @param identityHashes gets the file and line of each call that may return an identity hash code
+     * @param loader the class loader that will define the class
+     * @param identityHashes receives the file and line of each call that may return an identity hash code
      */
     public static byte[] rewrite(byte[] classFile, ClassLoader loader, Consumer<String> identityHashes) {
         ClassReader reader = new ClassReader(classFile);
@@ -78,11 +80,11 @@ public final class GuardWriter extends ClassVisitor {
         // Each visitor passes its output to the next one, so the chain is built from its end.
         MethodVisitor counting =
                 new WorkCountingVisitor(super.visitMethod(access, name, descriptor, signature, exceptions));
-        boolean hasInvokeDynamic = original.readUnsignedShort(MAJOR_VERSION_OFFSET) >= Opcodes.V1_7;
-        if (!hasInvokeDynamic) {
+        boolean allowsInvokeDynamic = original.readUnsignedShort(MAJOR_VERSION_OFFSET) >= Opcodes.V1_7;
+        if (!allowsInvokeDynamic) {
             return counting;
         }
-        // The lock checks cover only the user's monitors, not the monitors inside a library.
+        // The lock checks cover only the design's own use of synchronized, not a library's.
         MethodVisitor locking = inLibrary
                 ? counting
                 : new MonitorReportingVisitor(counting, original.getClassName(), sourceFile, access, name, descriptor);
@@ -109,10 +111,14 @@ public final class GuardWriter extends ClassVisitor {
     }
 
     /**
-     * Adds a static method to the class, and returns the new method's handle. Its body only calls the given method
-     * or constructor. The new method passes through the same visitors as all others.
+     * Replaces a method reference such as {@code Math::random} with a lambda such as {@code () -> Math.random()}. A
+     * method reference has no call instruction that could be redirected to a guard, but the lambda does. The lambda's
+     * body is added to the class as a static method, which passes through the same visitors as all other methods.
+     * Returns the handle of the added method.
      *
-     * @param enclosingMethod the name of the method in whose source the lambda stands
+     * @param method the method or constructor that the reference names
+     * @param descriptor the descriptor of the added method
+     * @param enclosingMethod the name of the method that contains the reference
      * @param line the source line to which the lambda's code is attributed
      */
     @SuppressWarnings("nullness:argument") // ASM takes null for no signature and no exceptions
@@ -147,8 +153,8 @@ public final class GuardWriter extends ClassVisitor {
                 method.getDesc(),
                 method.isInterface());
         body.visitInsn(Type.getReturnType(descriptor).getOpcode(Opcodes.IRETURN));
-        // ASM computes the real sizes.
-        body.visitMaxs(0, 0);
+        // The zeros are placeholders: ASM computes the real sizes.
+        body.visitMaxs(/* maxStack= */ 0, /* maxLocals= */ 0);
         body.visitEnd();
         boolean inInterface = (original.getAccess() & Opcodes.ACC_INTERFACE) != 0;
         return new Handle(Opcodes.H_INVOKESTATIC, original.getClassName(), name, descriptor, inInterface);

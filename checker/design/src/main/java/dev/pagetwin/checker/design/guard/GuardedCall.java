@@ -9,13 +9,16 @@ import java.util.concurrent.TimeUnit;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A design's call of a JDK method that a {@link CallGuard} has intercepted.
+ * An intercepted call from a user's design (the implementation under test) to a JDK method. A {@link CallGuard} runs in
+ * place of the method. It gets this record, and decides whether and how the real call is made.
  *
- * @param arguments the receiver, if there is one, and the arguments
+ * @param method describes the JDK method
+ * @param original invokes the JDK method
+ * @param arguments the receiver, if there is one, followed by the arguments
  * @param place the file and line of the call
  */
 record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> arguments, String place) {
-    /** Makes the call. */
+    /** Makes the real call, and returns its result. */
     @Nullable
     Object proceed() throws Throwable {
         return original.invokeWithArguments(arguments);
@@ -25,26 +28,32 @@ record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> 
         return arguments.get(0);
     }
 
-    /** The method as a message names it, such as {@code Math.random}. */
+    /** The method's name for messages, such as {@code Math.random}. */
     String name() {
         return method.getDeclaringClass().getSimpleName() + "." + method.getName();
     }
 
-    /** The first argument after the receiver if it is an {@code int}, such as a number of permits; else 1. */
+    /**
+     * The first argument after the receiver if it is an {@code int}, and otherwise 1. For example, a semaphore's
+     * {@code acquire(3)} gives 3, and its {@code acquire()} gives 1.
+     */
     int intArgumentOrOne() {
         return arguments.size() > 1 && arguments.get(1) instanceof Integer count ? count : 1;
     }
 
-    /** Whether the last arguments are a timeout and its unit. */
+    /** Whether the last two arguments are a timeout and its unit, as in {@code tryLock(5, SECONDS)}. */
     boolean hasTimeout() {
         return method.getMethodType().lastParameterType() == TimeUnit.class;
     }
 
+    /** The timeout in seconds. Requires {@link #hasTimeout}. */
     long timeoutSeconds() {
-        int last = arguments.size() - 1;
-        return ((TimeUnit) arguments.get(last)).toSeconds((Long) arguments.get(last - 1));
+        TimeUnit unit = (TimeUnit) arguments.get(arguments.size() - 1);
+        long timeout = (Long) arguments.get(arguments.size() - 2);
+        return unit.toSeconds(timeout);
     }
 
+    /** The same call with a timeout of 0. Requires {@link #hasTimeout}. */
     GuardedCall withZeroTimeout() {
         List<Object> changed = new ArrayList<>(arguments);
         changed.set(changed.size() - 2, 0L);
@@ -53,20 +62,22 @@ record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> 
 
     /**
      * Whether the call goes to the user's own implementation of the method, such as {@code lock()} of a lock class that
-     * the user wrote. That code is rewritten itself, and needs no guard.
+     * the user wrote. Such a call needs no guard, because the JDK calls inside the user's method are intercepted.
      */
     boolean isImplementedByUser() throws NoSuchMethodException {
         int kind = method.getReferenceKind();
-        Class<?> implementer = method.getDeclaringClass();
-        boolean isVirtual = kind == MethodHandleInfo.REF_invokeVirtual || kind == MethodHandleInfo.REF_invokeInterface;
-        if (isVirtual
-                && !CodeOrigin.isInDesign(implementer)
-                && CodeOrigin.isInDesign(receiver().getClass())) {
-            implementer = receiver()
-                    .getClass()
-                    .getMethod(method.getName(), method.getMethodType().parameterArray())
-                    .getDeclaringClass();
+        if (CodeOrigin.isInDesign(method.getDeclaringClass())) {
+            return true;
         }
+        boolean isVirtual = kind == MethodHandleInfo.REF_invokeVirtual || kind == MethodHandleInfo.REF_invokeInterface;
+        if (!isVirtual || !CodeOrigin.isInDesign(receiver().getClass())) {
+            return false;
+        }
+        // The receiver's class is the user's. Find out whether the user overrides the method or only inherits it.
+        Class<?> implementer = receiver()
+                .getClass()
+                .getMethod(method.getName(), method.getMethodType().parameterArray())
+                .getDeclaringClass();
         return CodeOrigin.isInDesign(implementer);
     }
 }

@@ -12,29 +12,32 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tracks the locks that one instance of a Java design takes, and checks them against the {@link LockRules}: a hook (a
- * method of the design that the kernel calls) must return with no lock held, and locks must be taken in one order.
+ * Tracks the locks that one instance of a user's design (the implementation under test) takes, and checks them against
+ * two {@link LockRules}. First, a hook (a method of the design that the modelled kernel calls) must return with no lock
+ * held. Second, locks must always be taken in the same order.
  *
- * <p>The checker runs each step inside {@link #runGuarded}, which stores this object in a thread-local variable. The
- * design's rewritten code reports its locking to the static methods, which pass the reports on to the object in that
- * variable. Outside a step they do nothing, because the checker's own queries of the design do not stand for kernel
- * code.
+ * <p>pagetwin rewrites the design's bytecode so that it reports its locking to the static methods of this class. These
+ * methods find the current {@code JavaLocks} in a thread-local variable, which {@link #runGuarded} sets for the length
+ * of one step of a test. Between steps, the static methods do nothing. The checker may call the design then, but only
+ * to inspect it, and the rules do not apply to such calls.
  *
  * <p>There are two kinds of lock: explicit locks from {@code java.util.concurrent}, and the monitors of
- * {@code synchronized}. The exit from a monitor is not reported. Instead, the JVM is asked which monitors are still
- * held.
+ * {@code synchronized}. The design reports when it enters a monitor, but not when it exits. Instead, this class asks
+ * the JVM which monitors are still held.
  */
 public final class JavaLocks implements StepGuard {
+    /** The tracker for the step that this thread is running; null between steps. */
     private static final ThreadLocal<@Nullable JavaLocks> IN_STEP = new ThreadLocal<>();
 
     private final LockRules rules;
+    /** Maps the read half and the write half of a read-write lock to the same object, and any other lock to itself. */
     private final UnaryOperator<Object> wholeLock;
 
     /**
      * A lock, compared by identity.
      *
-     * @param monitor whether this stands for the object's monitor, and not for the object as a {@code Lock}. The two
-     *     are separate locks
+     * @param monitor true for the monitor that {@code synchronized (object)} takes; false for the explicit lock that
+     *     {@code object.lock()} takes. One object can have both
      */
     public record Key(Object object, boolean monitor) {
         @Override
@@ -49,8 +52,8 @@ public final class JavaLocks implements StepGuard {
     }
 
     /**
-     * @param names names a lock as the design's author would
-     * @param wholeLock gives the same object for both halves of a read-write lock, and any other lock unchanged
+     * @param names gives the name of a lock for error messages
+     * @param wholeLock see {@link #wholeLock}
      */
     public JavaLocks(Function<Key, String> names, UnaryOperator<Object> wholeLock) {
         this.rules = new LockRules(taken -> names.apply((Key) taken.lock()) + " at " + taken.place());
@@ -62,10 +65,11 @@ public final class JavaLocks implements StepGuard {
     }
 
     /**
-     * Runs a step, in which the locks that this thread takes belong to this design. Returns its result.
+     * Runs a step, tracks the locks that this thread takes during it, and returns the step's result.
      *
-     * @throws LockRules.Violation if a lock is held afterwards. This can happen despite {@link #hookReturns}: a hook of
-     *     pagetwin's own base class may call a method that the design overrides, and that method may leave a lock held
+     * @throws LockRules.Violation if a lock is still held afterwards. {@link #hookReturns} usually catches that
+     *     earlier, but only in hooks that the user wrote. A hook inherited from pagetwin's base class may call a method
+     *     of the user that leaves a lock held
      */
     @Override
     public long runGuarded(LongSupplier step) {
@@ -96,9 +100,12 @@ public final class JavaLocks implements StepGuard {
         }
     }
 
-    // ---- for the design's rewritten classes
+    // ---- called by the design's rewritten bytecode. A "place" is the file and line of the design's code.
 
-    /** Called before the design tries a lock of the JDK. Returns whether the try must fail. */
+    /**
+     * Called before the design tries to take an explicit lock. Returns true if the trylock must fail, because the test
+     * pretends that another CPU holds the lock.
+     */
     public static boolean mustTrylockFail(Object lock, String place) {
         JavaLocks locks = IN_STEP.get();
         if (locks == null) {
@@ -110,7 +117,7 @@ public final class JavaLocks implements StepGuard {
     }
 
     /**
-     * Called when the design has taken a lock of the JDK.
+     * Called when the design has taken an explicit lock.
      *
      * @param shared whether the lock was taken for reading
      * @param waits false for a trylock, which cannot deadlock
@@ -124,7 +131,7 @@ public final class JavaLocks implements StepGuard {
         }
     }
 
-    /** Called when the design has released a lock of the JDK. */
+    /** Called when the design has released an explicit lock. */
     public static void reportUnlocked(Object lock) {
         JavaLocks locks = IN_STEP.get();
         if (locks != null) {
@@ -147,8 +154,9 @@ public final class JavaLocks implements StepGuard {
     }
 
     /**
-     * Called before the return of a method that has the signature of a hook. Checks that no explicit lock is held,
-     * unless the design has called the method itself. Monitors do not matter, since the JVM releases them.
+     * Called before a hook returns. Checks that no explicit lock is held. Monitors do not matter, since the JVM
+     * releases them. If the design has called its own hook, there is no check, since the calling method may still hold
+     * a lock.
      *
      * @throws RuntimeException if the kernel has called the method, and a lock is held
      */

@@ -12,8 +12,9 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Rewrites one method of a design so that it reports to {@link JavaLocks} each monitor that it enters. If the method is
- * a hook, which the kernel calls, it also reports each return, since no lock may be held then.
+ * An ASM visitor that rewrites one method of a user's design (the implementation under test), so that {@link JavaLocks}
+ * can check its locking. The rewritten method reports each monitor ({@code synchronized}) that it enters. A hook, which
+ * is a method that the modelled kernel calls, also reports when it returns, since it must hold no lock then.
  */
 final class MonitorReportingVisitor extends MethodVisitor {
     /** The name and descriptor of each hook. */
@@ -27,6 +28,7 @@ final class MonitorReportingVisitor extends MethodVisitor {
     private final int access;
     private final String name;
     private final boolean isHook;
+    /** The source line of the instruction that is being visited. */
     private int line;
 
     MonitorReportingVisitor(
@@ -41,7 +43,7 @@ final class MonitorReportingVisitor extends MethodVisitor {
 
     /**
      * Reports the monitor of a {@code synchronized} method: {@code this}, or the class if the method is static. No line
-     * number is known yet, so the place is the method's name.
+     * number is known yet, so the report gives the method's name in place of a line.
      */
     @Override
     public void visitCode() {
@@ -50,6 +52,7 @@ final class MonitorReportingVisitor extends MethodVisitor {
             return;
         }
         if ((access & Opcodes.ACC_STATIC) == 0) {
+            // Push "this", which is local variable 0.
             super.visitVarInsn(Opcodes.ALOAD, 0);
         } else {
             super.visitLdcInsn(Type.getObjectType(className));
@@ -67,6 +70,7 @@ final class MonitorReportingVisitor extends MethodVisitor {
     public void visitInsn(int opcode) {
         boolean isReturn = opcode >= Opcodes.IRETURN && opcode <= Opcodes.RETURN;
         if (opcode == Opcodes.MONITORENTER) {
+            // The report and MONITORENTER each consume the monitor's object, so duplicate it.
             super.visitInsn(Opcodes.DUP);
             reportMonitor(sourceFile + ":" + line);
         } else if (isHook && isReturn) {
@@ -75,7 +79,7 @@ final class MonitorReportingVisitor extends MethodVisitor {
         super.visitInsn(opcode);
     }
 
-    /** Reports the object on top of the stack. */
+    /** Emits {@code JavaLocks.entersMonitor(object, place)}, which pops the object from the operand stack. */
     private void reportMonitor(String place) {
         super.visitLdcInsn(place);
         emitCallOfJavaLocks("entersMonitor", "(Ljava/lang/Object;Ljava/lang/String;)V");

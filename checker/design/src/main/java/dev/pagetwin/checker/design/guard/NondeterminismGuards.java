@@ -36,15 +36,13 @@ import org.objectweb.asm.Handle;
  * what to use instead.
  */
 final class NondeterminismGuards {
-    // What the design should use instead. Each text completes "the design ... needs".
+    // The remedies: what the design should use instead. Each text completes the message "it uses X, and needs ...".
     private static final String NEEDS_SEED = "a Random with a fixed seed";
     private static final String NEEDS_COUNTER = "a counter in place of the clock";
     private static final String NEEDS_ONE_THREAD = "to do all work in the hook's own thread";
     private static final String NEEDS_NO_INPUT = "to do without input from another thread or process";
 
-    /**
-     * The classes whose constructor without arguments takes a seed or the time from outside, and what to use instead.
-     */
+    /** The remedy for each class whose no-argument constructor picks a random seed or reads the clock. */
     private static final Map<String, String> REMEDY_BY_CONSTRUCTOR = Map.of(
             "java/util/Random", NEEDS_SEED,
             "java/util/SplittableRandom", NEEDS_SEED,
@@ -52,7 +50,11 @@ final class NondeterminismGuards {
             "java/util/Date", NEEDS_COUNTER,
             "java/util/GregorianCalendar", NEEDS_COUNTER);
 
-    /** Each pattern matches a method's name, or its name with the JVM descriptors of its parameters. */
+    /**
+     * Each row has a type, a regular expression for methods of that type or its subtypes, and the remedy. The
+     * expression matches either a method's name, or its name followed by the JVM descriptors of its parameters. For
+     * example, {@code create\(\)} matches only the {@code create} that has no parameters.
+     */
     static final List<CallGuard> GUARDS = List.of(
             refuseCalls(Math.class, "random", NEEDS_SEED),
             refuseCalls(StrictMath.class, "random", NEEDS_SEED),
@@ -62,11 +64,13 @@ final class NondeterminismGuards {
             refuseCalls(RandomGeneratorFactory.class, "create\\(\\)", NEEDS_SEED),
             refuseCalls(UUID.class, "randomUUID", NEEDS_SEED),
             refuseCalls(Collections.class, "shuffle\\(Ljava/util/List;\\)", NEEDS_SEED),
+            // shuffleThis is a method of the lists of Eclipse Collections.
             refuseCalls(Object.class, "shuffleThis\\(\\)", NEEDS_SEED),
             refuseCalls(System.class, "nanoTime|currentTimeMillis", NEEDS_COUNTER),
             refuseCalls(TemporalAccessor.class, "now\\((Ljava/time/ZoneId;)?\\)", NEEDS_COUNTER),
             refuseCalls(InstantSource.class, "system.*|tick(Millis|Seconds|Minutes)", NEEDS_COUNTER),
             refuseCalls(Calendar.class, "getInstance", NEEDS_COUNTER),
+            // allocTagBuffer is the modelled kernel's method that tells a design whether an allocation succeeds.
             refuseCalls(Runtime.class, "freeMemory|totalMemory", "allocTagBuffer to tell whether there is memory"),
             refuseCalls(Thread.class, "start|startVirtualThread|ofVirtual|ofPlatform|interrupt", NEEDS_ONE_THREAD),
             refuseCalls(LockSupport.class, "unpark", NEEDS_ONE_THREAD),
@@ -89,9 +93,9 @@ final class NondeterminismGuards {
 
     private NondeterminismGuards() {}
 
-    private static CallGuard refuseCalls(Class<?> type, String methods, String needed) {
+    private static CallGuard refuseCalls(Class<?> type, String methods, String remedy) {
         return new CallGuard(type, methods, call -> {
-            throw refuse(message(call.name() + "()", needed));
+            throw refuse(message(call.name() + "()", remedy));
         });
     }
 
@@ -111,11 +115,14 @@ final class NondeterminismGuards {
         return message("new " + simpleName + "()", remedy);
     }
 
-    private static String message(String used, String needed) {
-        return "the design is not deterministic: it uses " + used + ", and needs " + needed;
+    private static String message(String used, String remedy) {
+        return "the design is not deterministic: it uses " + used + ", and needs " + remedy;
     }
 
-    /** Aborts the hook with {@link Unsupported}, which names the design's current line. */
+    /**
+     * Ends the test by throwing {@link Unsupported}, with the design's current line before the message. Never returns;
+     * the return type only lets a caller write {@code throw refuse(...)}.
+     */
     static RuntimeException refuse(String message) {
         return HangDetector.abort(new Unsupported(ThrowSites.currentLineOfDesign() + ": " + message));
     }

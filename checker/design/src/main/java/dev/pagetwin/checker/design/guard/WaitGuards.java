@@ -32,17 +32,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>With a timeout, it times out at once. A sleep likewise returns at once.
  * </ul>
  *
- * <p>The patterns match a method's name, or its name and parameter descriptors. In a descriptor, {@code I} is an int,
- * and {@code J} is a long, which here is always a timeout.
+ * <p>In the tables below, each guard has a type and a regular expression for its methods. The expression matches either
+ * a method's name, or its name followed by the JVM descriptors of its parameters. In a descriptor, {@code I} is an int,
+ * and {@code J} is a long, which here is always a timeout. For example, {@code tryAcquire\(I?J.*} matches
+ * {@code tryAcquire} with a timeout, with or without a number of permits before it.
  */
 final class WaitGuards {
     /** A longer wait counts as endless, as it does for the kernel's hung task detector. */
     private static final long HUNG_SECONDS = 120;
 
-    /** What a pause takes from the hang detector's budget, so that an endless loop of pauses is detected soon. */
-    private static final int PAUSE_COST = 100;
+    /**
+     * The hang detector allows each step of a test a limited number of loop iterations. A skipped wait counts as this
+     * many, so that an endless loop of short waits is detected soon.
+     */
+    private static final int WAIT_COST = 100;
 
-    /** Semaphores, latches and barriers. */
+    /** Semaphores, latches and barriers. {@code intArgumentOrOne()} is the call's number of permits, or its phase. */
     private static final List<CallGuard> SYNCHRONIZERS = List.of(
             blocksUnless(
                     Semaphore.class,
@@ -51,7 +56,7 @@ final class WaitGuards {
             new CallGuard(
                     AbstractQueuedSynchronizer.class,
                     "acquire(Shared)?(Interruptibly)?",
-                    WaitGuards::acquireOwnSynchronizer),
+                    WaitGuards::acquireUsersSynchronizer),
             blocksUnless(CountDownLatch.class, "await", (latch, call) -> latch.getCount() == 0),
             blocksUnless(
                     CyclicBarrier.class, "await", (barrier, call) -> barrier.getParties() == 1 || barrier.isBroken()),
@@ -68,7 +73,7 @@ final class WaitGuards {
             blocksUnless(Future.class, "get|join|quietlyJoin", (future, call) -> future.isDone()),
             blocksUnless(ExecutorService.class, "awaitTermination", (executor, call) -> executor.isTerminated()));
 
-    /** The methods that only another thread could make return. */
+    /** The methods that wait for another thread to act. A design has no other thread, so they always block. */
     private static final List<CallGuard> ALWAYS_BLOCKING = List.of(
             new CallGuard(TransferQueue.class, "transfer|tryTransfer.*TimeUnit.*", WaitGuards::hangOrTimeOut),
             new CallGuard(CompletionService.class, "take|poll\\(J.*", WaitGuards::hangOrTimeOut),
@@ -97,9 +102,9 @@ final class WaitGuards {
     private WaitGuards() {}
 
     /**
-     * A guard for methods that block unless their object is ready.
+     * Creates a guard that makes the real call if the call would not block, and otherwise reports a hang or times out.
      *
-     * @param ready whether a call would return without waiting
+     * @param ready given the call's receiver and the call, tells whether the call would return without waiting
      */
     private static <T extends Object> CallGuard blocksUnless(
             Class<T> type, String methods, BiPredicate<T, GuardedCall> ready) {
@@ -124,11 +129,11 @@ final class WaitGuards {
     }
 
     private static @Nullable Object waitOnMonitor(GuardedCall call) throws Throwable {
-        // Without the monitor, the real call throws at once.
+        // If this thread does not hold the monitor, the real call does not block. It throws at once.
         return Thread.holdsLock(call.receiver()) ? waitMillis(call) : call.proceed();
     }
 
-    /** Handles a wait such as {@code Object.wait}, for which no timeout or a timeout of zero means for ever. */
+    /** Handles a call such as {@code Object.wait}, which waits for ever if its timeout is absent or zero. */
     private static @Nullable Object waitMillis(GuardedCall call) {
         boolean waitsForEver = call.arguments().stream()
                 .skip(1) // the receiver
@@ -139,7 +144,11 @@ final class WaitGuards {
         return skipSleep(call, TimeUnit.MILLISECONDS);
     }
 
-    /** Skips a sleep. Returns null, which the call site converts to the 0 or false of a call that has timed out. */
+    /**
+     * Returns at once from a sleep or a timed wait, whose duration is the call's {@code long} or {@link Duration}
+     * argument. The result is always null. If the guarded method returns a primitive, the null is converted to 0 or
+     * false, which means "timed out".
+     */
     private static @Nullable Object skipSleep(GuardedCall call, TimeUnit unit) {
         for (Object argument : call.arguments()) {
             if (argument instanceof Long time) {
@@ -151,16 +160,19 @@ final class WaitGuards {
         return null;
     }
 
-    /** Accounts for a wait of this length, without waiting. */
+    /** Reports a hang if a skipped wait is too long. Otherwise counts the wait towards the hang detector's limit. */
     private static void accountForWait(long seconds) {
         if (seconds > HUNG_SECONDS) {
             throw HangDetector.abortAsHang();
         }
-        HangDetector.charge(PAUSE_COST);
+        HangDetector.charge(WAIT_COST);
     }
 
-    /** Acquires a synchronizer that the user has built on {@link AbstractQueuedSynchronizer}, if that needs no wait. */
-    private static @Nullable Object acquireOwnSynchronizer(GuardedCall call) throws Throwable {
+    /**
+     * Acquires a synchronizer that the user has built on {@link AbstractQueuedSynchronizer}. If that would block,
+     * reports a hang.
+     */
+    private static @Nullable Object acquireUsersSynchronizer(GuardedCall call) throws Throwable {
         AbstractQueuedSynchronizer synchronizer = (AbstractQueuedSynchronizer) call.receiver();
         boolean acquired = call.method().getName().contains("Shared")
                 ? synchronizer.tryAcquireSharedNanos(call.intArgumentOrOne(), /* nanosTimeout= */ 0)
