@@ -7,25 +7,33 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The edits of the {@link Shrinker} for the earlier programs, which run before the failing program in the same boot.
- * For example, one program damages a swap device, and the next program crashes on it.
+ * Shrinks the test programs that run before a failing program in the same boot. A failure may need such earlier
+ * programs: for example, one program damages a swap device, and the next program crashes on it.
+ *
+ * <p>This class makes edits for the {@link Shrinker}. Each edit goes to {@link ShrinkingCase#tryPrograms}, which runs
+ * the edited programs. If they still fail, it keeps the edit and returns true.
  */
 final class EarlierProgramShrinker {
+    /** The smallest failing programs so far. Each successful edit replaces them. */
     private final ShrinkingCase current;
 
     EarlierProgramShrinker(ShrinkingCase current) {
         this.current = current;
     }
 
-    /** Tries to do without the earlier programs: without all of them, and then without each. */
+    /** Tries to drop all earlier programs at once. If that does not work, tries to drop them one by one. */
     void dropWholePrograms() {
         tryEachAsFailingProgram();
-        if (current.earlierPrograms().isEmpty() || current.tryPrograms(List.of(), current.program())) {
+        if (current.earlierPrograms().isEmpty()) {
+            return;
+        }
+        boolean droppedAll = current.tryPrograms(/* editedEarlier= */ List.of(), current.program());
+        if (droppedAll) {
             return;
         }
         for (int i = current.earlierPrograms().size() - 1; i >= 0; i--) {
-            if (current.failure().includesCrash()
-                    && tryAloneWithSwapoff(current.earlierPrograms().get(i))) {
+            Program earlier = current.earlierPrograms().get(i);
+            if (current.failure().includesCrash() && tryAloneWithSwapoff(earlier)) {
                 return;
             }
             List<Program> others = new ArrayList<>(current.earlierPrograms());
@@ -35,8 +43,8 @@ final class EarlierProgramShrinker {
     }
 
     /**
-     * A failure that belongs to no call, such as a leak, may come from any of the programs. So this tries each earlier
-     * program as the failing program, without the programs after it.
+     * Tries each earlier program as the failing program, without the programs after it. This is done only if the
+     * failure belongs to no particular call. Such a failure, for example a leak, may come from any of the programs.
      */
     private void tryEachAsFailingProgram() {
         for (int i = 0;
@@ -52,14 +60,14 @@ final class EarlierProgramShrinker {
      * device, in which case the kernel crashes only at the next swapoff.
      */
     private boolean tryAloneWithSwapoff(Program earlier) {
-        // The swapoff takes over the setup's arguments, and so names the same device.
+        // A program's setup is a call that holds its settings. The swapoff copies them, to name the same swap device.
         Call swapoff = earlier.setup().withType(CallType.SWAPOFF);
         List<Call> calls = new ArrayList<>(earlier.calls());
         calls.add(swapoff);
-        return current.tryPrograms(List.of(), new Program(earlier.setup(), calls));
+        return current.tryPrograms(/* editedEarlier= */ List.of(), new Program(earlier.setup(), calls));
     }
 
-    /** Drops the needless steps of each earlier program. */
+    /** Drops the needless steps of each earlier program. A step is one call, or several calls that race. */
     void dropChunksOfSteps() {
         for (int i = 0; i < current.earlierPrograms().size(); i++) {
             int index = i;
@@ -70,6 +78,7 @@ final class EarlierProgramShrinker {
 
     private boolean tryReplacing(int index, Program replacement) {
         List<Program> edited = new ArrayList<>(current.earlierPrograms());
+        // Dropping a step can make later calls undefined, such as a load from a page that is no longer mapped.
         edited.set(index, replacement.withoutUndefinedCalls());
         return current.tryPrograms(edited, current.program());
     }

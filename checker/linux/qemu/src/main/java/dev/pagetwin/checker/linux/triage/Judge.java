@@ -20,19 +20,21 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether a patch is to blame for a failure that a search has found. The <i>base</i> is the kernel without the
- * patch, and the <i>baseline</i> is a file that lists known bugs. The steps are:
+ * Decides whether a kernel patch is to blame for a failure. The input is a {@link Finding}: the failure, with the test
+ * programs that cause it. The result is {@link New} (the patch is to blame), {@link Known} or {@link Unconfirmed}.
+ *
+ * <p>The judge compares the patched kernel with the <i>base</i>, the kernel without the patch:
  *
  * <ol>
- *   <li>Repeat the failure from the initial state. If it does not repeat, it is unconfirmed, unless it is a known bug.
+ *   <li>Repeat the failure on the patched kernel. If it does not repeat, it is unconfirmed, unless it is a known bug.
  *   <li>Run the same programs on the base. If the base fails in the same way, the failure is known.
  *   <li>Shrink the programs with the {@link Shrinker}, and try the base again.
- *   <li>Try variants of the programs on the base, in a {@link BaseInquiry}. If none shows the bug, it is new.
- *   <li>For a leak, check that it is not just a slab cache that grows for many runs and then stops.
+ *   <li>Run variants of the programs on the base, for example with another timing ({@link BaseInquiry}). If none shows
+ *       the bug, the failure is new.
+ *   <li>For a leak, rule out a <i>bounded cache</i>: a slab cache that grows for many runs and then stops.
  * </ol>
  *
- * <p>Without a base, the shrunk failure is only looked up in the baseline. Some failures count only if the base behaves
- * differently, so that repeating them takes both kernels. These go to {@link Regressions} instead.
+ * <p>If there is no base, the shrunk failure is only looked up in the <i>baseline</i>, a file that lists known bugs.
  *
  * <p>Not thread-safe. The methods that run a kernel throw what {@link Runner} throws.
  */
@@ -42,10 +44,12 @@ public final class Judge {
     /** The features of the patched kernel. */
     private final Capabilities kernel;
 
-    /** Runs the base; null if there is no base. */
+    /** Carries out steps 2 to 4, which need the base; null if there is no base. */
     private final @Nullable BaseTrial baseTrial;
 
+    /** The bugs that the baseline lists, and those that the base has shown. */
     private final BaseKnowledge baseBugs;
+
     private final BoundedCaches boundedCaches;
     private final TriageProgress progress;
     private final Stop stop;
@@ -53,11 +57,11 @@ public final class Judge {
     /**
      * Creates a judge.
      *
-     * @param kernel the features of the kernel under test
+     * @param kernel the features of the patched kernel
      * @param base the kernel without the patch, or null
-     * @param changedCode the instructions of the patch; empty if they are not known
-     * @param baseline the known bugs. With a base, a listed bug does not by itself excuse a failure that repeats. It
-     *     only makes the judge look harder for the failure on the base.
+     * @param changedCode the kernel's instructions that come from the patch; empty if they are not known
+     * @param baseline the known bugs. If there is a base, a repeatable failure is not excused just because it is
+     *     listed here. The judge only looks harder for that failure on the base.
      */
     public Judge(
             Runner patched,
@@ -92,7 +96,7 @@ public final class Judge {
         baseBugs.addExample(finding);
     }
 
-    /** The base's failures so far, for the judge of a further search. */
+    /** Returns the base's failures so far, which another judge can take in {@link #learnFromEarlierSearches}. */
     public BaseFailures baseFailures() {
         return baseBugs.failures();
     }
@@ -103,7 +107,7 @@ public final class Judge {
         earlier.examples().forEach(baseBugs::addExample);
     }
 
-    /** Whether the baseline covers a failure. */
+    /** Whether the baseline lists a failure. */
     boolean isInBaseline(Finding finding) {
         return baseBugs.isInBaseline(finding);
     }
@@ -129,18 +133,22 @@ public final class Judge {
         if (trial == null) {
             return baseBugs.baselineAcceptsTitle(unshrunk.failure()) ? new Known(unshrunk, Rule.BASELINE) : null;
         }
-        return unshrunk.withoutEarlierPrograms().failsAlikeOn(trial.base()) ? trial.sameOnBase(unshrunk) : null;
+        boolean baseFailsAlike = unshrunk.withoutEarlierPrograms().failsAlikeOn(trial.base());
+        return baseFailsAlike ? trial.sameOnBase(unshrunk) : null;
     }
 
     /**
-     * Whether a suspected leak is only a cache that was filling, and so no failure. The search has seen a kernel
-     * counter grow over a few runs. It is a cache if that counter includes caches, and the full leak check, which makes
-     * more runs, finds no leak.
+     * Whether a suspected leak is only a cache that was filling. A leak is suspected when a kernel counter grows over a
+     * few runs of a program. Some counters also count cached objects, and so grow for a while on a correct kernel. For
+     * such a counter, this method makes the full leak check, which has more runs, and returns true if it finds no leak.
      */
     public boolean isOnlyFillingCache(Finding unshrunk) {
-        return unshrunk.failure().kind() == Failure.Kind.LEAK
-                && LeakCounter.mayDriftForAFewRuns(unshrunk.failure().subject())
-                && unshrunk.reproduceOn(patched) == null;
+        Failure failure = unshrunk.failure();
+        if (failure.kind() != Failure.Kind.LEAK) {
+            return false;
+        }
+        String counterName = failure.subject();
+        return LeakCounter.mayDriftForAFewRuns(counterName) && unshrunk.reproduceOn(patched) == null;
     }
 
     /** Confirms a failure, shrinks it if asked to, and compares the two kernels on the result. */
@@ -154,6 +162,7 @@ public final class Judge {
         Judgement judgement = decide(unshrunk, shrink, log);
         BaseTrial trial = baseTrial;
         if (trial != null && !(judgement instanceof Known)) {
+            // Before the programs are published, check that no other timing makes them show a security bug of the base.
             trial.harmCheck().checkUntriedTimings(judgement.finding(), log);
         }
         return new TriageResult(judgement, log);
@@ -163,6 +172,8 @@ public final class Judge {
     private Judgement decide(Finding unshrunk, boolean shrink, List<Attempt> log) {
         BaseTrial trial = baseTrial;
         if (unshrunk.failure().isRelativeToBase() && trial != null) {
+            // This result is a failure only if the base does better, as with a page that reclaim did not evict. So
+            // even repeating it takes both kernels, and a separate class handles it.
             return new Regressions(patched, trial.base(), kernel, stop).judge(unshrunk, shrink, log);
         }
         Finding repeated = tryToRepeat(unshrunk);
@@ -180,7 +191,7 @@ public final class Judge {
             // original program, without shrinking.
             judgement = compareWithKnownBugs(repeated, /* shrink= */ false, log);
         }
-        // Work that was cut short may have stopped before it showed the bug to be a known one.
+        // After an interrupt, "new" cannot be trusted: the skipped runs might have shown that the bug is known.
         return judgement instanceof New && stop.shouldStop()
                 ? new Unconfirmed(judgement.finding(), Reason.INTERRUPTED)
                 : judgement;

@@ -12,27 +12,31 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The last question of a {@link BaseInquiry}: does the base, the kernel without the patch, show the bug in one of the
- * {@link NearbyPrograms}? A harmless patch can make an old bug easier to reach, so that the base needs one call more,
- * or another order of calls.
+ * Makes the last attempt to find a patched kernel's failure on the <i>base</i>, the kernel without the patch. The
+ * failing program itself does not show the bug on the base, even with another timing ({@link BaseInquiry} has tried
+ * that). But a harmless patch can make an old bug easier to reach, so that the base needs one call more, or another
+ * order of calls. So this class runs the {@link NearbyPrograms}, which differ from the failing program by one edit.
  *
- * <p>If the base does not show the bug, the patch is to blame, and this class also decides whether the failure is safe
+ * <p>If the base does not show the bug, the patch is to blame. This class then also decides whether the failure is safe
  * to publish. A program that might show a security bug of the base could work against released kernels.
  *
- * <p>A program's <i>timing</i> is the delays of its races, and which of its allocations are made to fail.
+ * <p>A <i>sweep</i> runs a series of programs on the base, until one shows the bug or the sweep's budget is spent. A
+ * program's <i>timing</i> is the delays of its races, and which of its allocations are made to fail (fail-nth).
  */
 final class NearbyInquiry {
-    /** The budget of the sweep if the failure resembles a known bug of the base. */
+    /** The budget of a sweep if the failure resembles a known bug of the base. An average call costs 1. */
     private static final int BUDGET_IF_SIMILAR_BUG_KNOWN = 120_000;
 
-    /** The budget of the sweep for any other failure. The base may have a bug that the search has not met yet. */
+    /** The budget for any other failure. A short sweep is still useful, since the base may have an unknown bug. */
     private static final int SHORT_BUDGET = 12_000;
 
+    /** The patched kernel's failure. Its {@code trimmed()} form lacks the calls after the failing call. */
     private final DisputedFailure disputed;
+
     private final BaseSweeps sweeps;
     private final SameBugCheck sameBugCheck;
 
-    /** Whether an earlier sweep has found a timing with which the programs show a security bug of the base. */
+    /** Whether the failing programs, run with another timing, have already shown a security bug of the base. */
     private final boolean timingHarmsBase;
 
     NearbyInquiry(DisputedFailure disputed, BaseSweeps sweeps, boolean timingHarmsBase) {
@@ -45,22 +49,23 @@ final class NearbyInquiry {
     Judgement judge() {
         Finding finding = disputed.finding();
         if (finding.failure().kind() == Failure.Kind.BROKEN_PROMISE) {
-            // A promise is a guarantee of the kernel's ABI. The call that tests a promise runs in a thread and on a
-            // page of its own. No other call can change its result, so nearby programs would show nothing new.
+            // A single call has found that the kernel breaks a rule of the MTE ABI. Such a call has its own thread and
+            // its own page. No other call can change its result, so nearby programs would show nothing new.
             return new New(finding, /* baseCleared= */ !timingHarmsBase);
         }
         if (baseFailsNearby()) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
         }
-        // Nearby programs keep the timing that fails on the patched kernel, and the base may need another timing. So
-        // the sweep rules out a bug of the base only if the programs have no race and no fail-nth.
+        // The sweep has found nothing. That is no proof if it was cut short, or if the failure depends on timing: the
+        // nearby programs keep the timing that fails on the patched kernel, and the base may need another timing.
         boolean dependsOnTiming = Timing.dependsOnTiming(disputed.trimmed());
         boolean mayBeOldBug = sweeps.wasCutShort(Question.NEARBY_PROGRAMS) || dependsOnTiming;
-        if (mayBeOldBug && baseHasCrashedWithSameTitle()) {
+        if (mayBeOldBug && baseIsKnownToHaveThisCrash()) {
             return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
         }
-        // Before a failure that depends on timing is published, the timing of each nearby program must be varied too.
-        // That costly sweep is skipped if the failure has to stay private anyway.
+        // A failure that resembles a security bug of the base is published only after exhaustive sweeps. If it depends
+        // on timing, these include a second sweep, which varies the timing of each nearby program. That sweep is
+        // costly, so it is skipped if the failure has to stay private anyway.
         boolean needsRetimedSweep = dependsOnTiming && disputed.deservesExhaustiveSweeps() && isSafeToPublish();
         if (needsRetimedSweep && baseFailsNearbyWhenRetimed()) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
@@ -81,9 +86,10 @@ final class NearbyInquiry {
         return disputed.baseBugs().hasBugResembling(disputed.finding()) ? BUDGET_IF_SIMILAR_BUG_KNOWN : SHORT_BUDGET;
     }
 
-    /** The nearby programs, each as a variant of the finding. They may borrow calls from the base's known failures. */
+    /** The nearby programs, each as a finding that expects the patched kernel's failure. */
     private Stream<Finding> nearbyVariants() {
         Finding trimmed = disputed.trimmed();
+        // If the base has had this failure in some other program, that program's calls are the first to be added.
         List<Call> suspects =
                 disputed.baseBugs().exampleCalls(disputed.finding().failure());
         return NearbyPrograms.of(trimmed.program(), suspects, disputed.kernel()).map(trimmed::withLastProgram);
@@ -93,10 +99,10 @@ final class NearbyInquiry {
         return sameBugCheck.baseHasBugIn(variant.program());
     }
 
-    private boolean baseHasCrashedWithSameTitle() {
+    private boolean baseIsKnownToHaveThisCrash() {
         Finding finding = disputed.finding();
-        return disputed.baseBugs().wasSeenOnBase(finding)
-                && finding.failure().source().hasKernelStack();
+        boolean isCrash = finding.failure().source().hasKernelStack();
+        return disputed.baseBugs().wasSeenOnBase(finding) && isCrash;
     }
 
     private boolean baseFailsNearbyWhenRetimed() {
@@ -107,8 +113,8 @@ final class NearbyInquiry {
 
     /**
      * Whether the base has the bug in a nearby program with a slightly shifted timing. A nearby program does not count
-     * if it also fails on the base with its original timing: the previous sweep has seen that failure, and has judged
-     * it to be a different bug.
+     * if it also fails on the base with its original timing. The first sweep has already seen that failure, and has
+     * judged it to be a different bug.
      */
     private boolean baseHasBugWhenRetimed(Finding nearby) {
         return Timing.nearestVariants(disputed.base(), nearby).stream().anyMatch(this::baseHasBugIn)
@@ -117,20 +123,20 @@ final class NearbyInquiry {
 
     /** Whether the sweeps so far leave no reason to keep the failure private. */
     private boolean isSafeToPublish() {
-        // The command "linux replay" tries other timings of a published program. It would then show the base's security
-        // bug, even if the failure of the patched kernel is harmless.
+        // Anyone who replays a published program with "pagetwin linux replay" also tries other timings of it. That
+        // would reveal the base's security bug, even if the failure of the patched kernel is harmless.
         if (timingHarmsBase) {
             return false;
         }
         if (!disputed.resemblesSecurityBugOfBase()) {
             return true;
         }
-        boolean timingIsRuledOut = !Timing.dependsOnTiming(disputed.trimmed()) || timingSweepsWereExhaustive();
-        return timingIsRuledOut && !sweeps.wasCutShort(Question.NEARBY_PROGRAMS);
+        boolean allTimingsTried = !Timing.dependsOnTiming(disputed.trimmed()) || timingSweepsWereExhaustive();
+        return allTimingsTried && !sweeps.wasCutShort(Question.NEARBY_PROGRAMS);
     }
 
     private boolean timingSweepsWereExhaustive() {
-        // The sweeps vary only the failing program, and not the programs that must run before it.
+        // Some failures need earlier programs to run first. The sweeps vary only the failing program.
         boolean variedAllPrograms = disputed.trimmed().earlier().isEmpty();
         return disputed.deservesExhaustiveSweeps()
                 && variedAllPrograms

@@ -18,12 +18,14 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Lists the programs that differ from a given one by one edit: a call is dropped, narrowed to half of its range, moved
- * or added. {@link NearbyInquiry} runs them on the kernel without the patch, to see whether that kernel shows the same
- * bug in a similar program. Calls that race form one step, and are dropped or moved together.
+ * Lists the test programs that differ from a given program by one edit. An edit drops a call, reorders a call, adds a
+ * call, or narrows a call to half of its range of pages. {@link NearbyInquiry} runs these programs on the kernel
+ * without the patch, to see whether that kernel shows the same bug in a similar program.
+ *
+ * <p>A {@link Step} is one call, or several calls that race. A step is always dropped or reordered as a whole.
  */
 final class NearbyPrograms {
-    /** The value that an added call stores. Shrunk programs store 1. */
+    /** The data or tag that an added call stores. It differs from 1, which the calls of a shrunk program store. */
     private static final int STORED_VALUE = 2;
 
     // The numbers of the processes that a fork can create. A program starts with process 0.
@@ -39,12 +41,15 @@ final class NearbyPrograms {
     }
 
     /**
-     * Lists the nearby programs that the specification defines and the kernel can run, the likeliest first.
+     * Lists the nearby programs, beginning with those that are likeliest to show the bug. A program is left out if the
+     * kernel cannot run it, or if the specification does not define what one of its calls does.
      *
-     * @param suspects the calls to add first. Every other type of call follows, unless it is slow.
+     * @param suspects the calls that are tried first as the added call. All other types of call are tried later,
+     *     except the slow types.
      */
     static Stream<Program> of(Program program, List<Call> suspects, Capabilities kernel) {
         NearbyPrograms nearby = new NearbyPrograms(program);
+        // Each supplier makes the programs for one kind of edit, but only when the stream gets that far.
         List<Supplier<List<Program>>> edits = new ArrayList<>();
         edits.add(nearby::withOneStepDropped);
         edits.add(nearby::withOneRangeHalved);
@@ -55,9 +60,12 @@ final class NearbyPrograms {
                 .flatMap(edit -> edit.get().stream())
                 .distinct()
                 .filter(edited -> !edited.calls().isEmpty() && !edited.equals(program))
-                // Keep a program only if the kernel lacks no feature for it, and none of its calls is undefined.
-                .filter(edited ->
-                        kernel.missingFeatureFor(edited) == null && edited.equals(edited.withoutUndefinedCalls()));
+                .filter(edited -> kernel.missingFeatureFor(edited) == null)
+                .filter(NearbyPrograms::hasOnlyDefinedCalls);
+    }
+
+    private static boolean hasOnlyDefinedCalls(Program program) {
+        return program.equals(program.withoutUndefinedCalls());
     }
 
     private List<Program> withOneStepDropped() {
@@ -71,9 +79,9 @@ final class NearbyPrograms {
     }
 
     /**
-     * The programs in which one call gets only the first or the second half of its range. A patch may make a call
-     * process its range piece by piece. The unpatched kernel then reaches the same state only if the call is given a
-     * single piece.
+     * The programs in which one call gets only the first or the second half of its range. This helps if the patch makes
+     * a call work on its range piece by piece, and an old bug shows when only the first piece is done. The unpatched
+     * kernel reaches that state only if the call is given a smaller range.
      */
     private List<Program> withOneRangeHalved() {
         List<Program> programs = new ArrayList<>();
@@ -101,10 +109,12 @@ final class NearbyPrograms {
         return programs;
     }
 
-    /** The program's own calls, then the calls that change the state of pages, then the rest. */
+    /** The calls that are worth adding, the most promising first. The program's own calls lead. */
     private Set<Call> callsToAdd() {
         Set<Call> calls = new LinkedHashSet<>(program.calls());
+        // The "builders" are the calls that change the state of pages.
         CallTable.builders().forEach(builder -> calls.add(builder.call()));
+        // The table has a row for every type of call.
         CallTable.rows().forEach(row -> calls.add(Call.of(row.type())));
         calls.removeIf(call ->
                 call.type() == CallType.SETUP || CallTable.row(call.type()).has(CallRow.Flag.SLOW));
@@ -117,7 +127,7 @@ final class NearbyPrograms {
         for (int position = steps.size(); position >= 0; position--) {
             for (Range pages : pagesAround(position)) {
                 Call adapted = adapt(call, pages);
-                // Enlarge the program's address space if the call needs that.
+                // The setup holds the program's settings. Raise its number of pages if the call's destination needs it.
                 int size = Math.max(
                         program.setup().get(Arg.PAGES), adapted.destination().end());
                 if (size <= Arg.PAGES.max()) {
@@ -130,7 +140,7 @@ final class NearbyPrograms {
         return programs;
     }
 
-    /** The pages of the calls before and after a position, and of the first call, which mostly maps them all. */
+    /** The page ranges of the steps before and after a position, and of step 0, which usually maps all pages. */
     private Set<Range> pagesAround(int position) {
         Set<Range> ranges = new LinkedHashSet<>();
         for (int index : List.of(position - 1, position, 0)) {
@@ -142,21 +152,24 @@ final class NearbyPrograms {
     }
 
     /**
-     * Adapts a call to this program and to a range of pages. The adapted call does not race. If it is a fork, it
-     * creates a process that the program does not use yet. If it is a move, its destination lies beyond all other
-     * pages. Arguments that the call does not take are ignored.
+     * Adapts a call to this program and to a range of pages. This sets the arguments for every type of call, and each
+     * call ignores those that it does not take.
      */
     private Call adapt(Call call, Range pages) {
-        boolean forks = program.calls().stream().anyMatch(other -> other.type() == CallType.FORK);
-        boolean migrates = program.uses(Arg.NODE);
-        // A migration goes to node 1, or back to node 0 if the program already uses node 1.
+        boolean alreadyForks = program.calls().stream().anyMatch(other -> other.type() == CallType.FORK);
+        boolean alreadyUsesNode1 = program.uses(Arg.NODE);
+        int endOfProgramsPages = program.setup().get(Arg.PAGES);
         return AddressSpace.on(call, pages)
+                // The added call does not race.
                 .with(Arg.RACE, 0)
                 .with(Arg.DELAY, 0)
                 .with(Arg.RESUME, 0)
-                .with(Arg.CHILD, forks ? THIRD_PROCESS : SECOND_PROCESS)
-                .with(Arg.TO, program.setup().get(Arg.PAGES))
-                .with(Arg.NODE, !migrates)
+                // A fork creates a process that the program does not use yet.
+                .with(Arg.CHILD, alreadyForks ? THIRD_PROCESS : SECOND_PROCESS)
+                // A call with a destination, such as mremap, goes beyond all other pages.
+                .with(Arg.TO, endOfProgramsPages)
+                // A migration goes to NUMA node 1, or back to node 0.
+                .with(Arg.NODE, alreadyUsesNode1 ? 0 : 1)
                 .with(Arg.SWAP, program.setup().get(Arg.SWAP))
                 .with(Arg.DATA, STORED_VALUE)
                 .with(Arg.TAG, STORED_VALUE);

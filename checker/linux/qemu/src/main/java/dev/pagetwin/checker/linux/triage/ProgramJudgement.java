@@ -14,44 +14,44 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The problems of a user's own test program, each with whether the patch is to blame for it. {@link #of} finds them by
- * running the program on the tested kernel and on the base, the kernel without the patch.
+ * Lists the problems that a user's own test program shows on a patched kernel, and says for each whether the patch is
+ * to blame. {@link #of} runs the program on the patched kernel and on the base, the kernel without the patch.
  *
- * <p>A problem is either a failure of the kernel that {@link ProgramMonitor} has found, or a <i>complaint</i> of the
- * program itself, such as a failed KTAP case. Both can depend on timing, which any patch changes. So the program is
- * started at several times after the boot, and a problem is new only if it repeats with the patch and never shows on
- * the base.
+ * <p>A problem is either a <i>failure</i> of the kernel, such as a crash or a leak, or a <i>complaint</i> that the
+ * program itself makes, such as a failed KTAP case. Both can depend on timing, which any patch changes. So the program
+ * is run several times, each time with another delay after the boot: its <i>start time</i>. The patch is to blame only
+ * if the problem repeats with the patch and never shows on the base.
  *
- * @param run the first run on the tested kernel
- * @param onBase the first run on the base, or null without one
- * @param problems what has gone wrong in the first run on the tested kernel
+ * @param run the first run on the patched kernel
+ * @param onBase the first run on the base; null if there is no base
+ * @param problems what has gone wrong in the first run on the patched kernel
  */
 public record ProgramJudgement(Execution run, @Nullable Execution onBase, List<Problem> problems) {
-    /** How many different start times are tried. A complaint of the program must show at all of them. */
+    /** How many start times are tried. To be blamed on the patch, a complaint must show at all of them. */
     public static final int STARTS = 5;
 
     /**
-     * At how many start times a failure of the kernel must show. A correct kernel never fails, so it is enough that the
-     * failure repeats once.
+     * At how many start times a failure of the kernel must show, to be blamed on the patch. A correct kernel never
+     * fails, so one repetition is enough.
      */
     private static final int STARTS_OF_KERNEL_FAILURE = 2;
 
     /**
-     * Runs the program at start time number {@code start}, with a leak check if {@code checksLeaks} is set. See
-     * {@link ProgramMonitor#run}.
+     * Runs the program on one kernel, at start time number {@code start}. If {@code checksLeaks} is set, a leak check
+     * follows, which repeats the program while watching the kernel's counters. See {@link ProgramMonitor#run}.
      */
     @FunctionalInterface
     public interface Kernel {
         Execution run(int start, boolean checksLeaks);
     }
 
-    /** Whose failure it is. */
+    /** Who is to blame for a problem. */
     public enum Blame {
         /** The patch is to blame. */
         NEW,
-        /** The base has it too, at some start time. */
+        /** The base has the problem too, at some start time. */
         KNOWN,
-        /** The failure depends on the start time. */
+        /** The patched kernel has the problem at too few start times. */
         UNSTEADY,
         /** The program does not finish on the base, so the kernels cannot be compared. */
         UNCOMPARED
@@ -70,25 +70,25 @@ public record ProgramJudgement(Execution run, @Nullable Execution onBase, List<P
     /** Runs the program, and decides who is to blame for each of its problems. {@code base} is null without a patch. */
     public static ProgramJudgement of(Kernel tested, @Nullable Kernel base) {
         Execution run = tested.run(/* start= */ 0, /* checksLeaks= */ true);
-        // If the program ended and the kernel failed, the failure may have needed the repetitions of the leak check.
+        // A failure in a run that reached its end may have come from the leak check. Only then do later runs need it.
         boolean checksLeaks = run.hasEnded() && !run.failures().isEmpty();
         Runs patched = new Runs(tested, checksLeaks, new ArrayList<>(List.of(run)));
         Runs unpatched = base == null ? null : new Runs(base, checksLeaks, new ArrayList<>());
         Execution onBase = unpatched == null ? null : unpatched.at(0);
 
         List<Problem> problems = new ArrayList<>(judgeKernelFailures(run, patched, unpatched));
-        // The reference tells which test cases should pass. It is the output on the base, if the program has finished
-        // there.
-        TestOutput reference = TestOutput.of(onBase == null || !onBase.hasEnded() ? run : onBase);
+        // The reference is the output that tells which test cases should pass: the output on the base if the program
+        // has finished there, and else the first output on the patched kernel.
+        TestOutput reference = TestOutput.of(onBase != null && onBase.hasEnded() ? onBase : run);
         problems.addAll(judgeComplaints(run, reference, patched, unpatched));
         return new ProgramJudgement(run, onBase, problems);
     }
 
     private static List<Problem> judgeKernelFailures(Execution run, Runs patched, @Nullable Runs unpatched) {
         List<Problem> problems = new ArrayList<>();
-        int requiredRepeats = unpatched == null ? 1 : STARTS_OF_KERNEL_FAILURE;
+        int requiredStarts = unpatched == null ? 1 : STARTS_OF_KERNEL_FAILURE;
         for (Failure failure : run.failures()) {
-            Blame blame = blame(patched, unpatched, other -> hasFailure(other, failure), requiredRepeats);
+            Blame blame = blame(patched, unpatched, other -> hasFailure(other, failure), requiredStarts);
             problems.add(new Problem(failure.title(), failure.text(), failure, blame));
         }
         return problems;
@@ -102,6 +102,7 @@ public record ProgramJudgement(Execution run, @Nullable Execution onBase, List<P
     private static List<Problem> judgeComplaints(
             Execution run, TestOutput reference, Runs patched, @Nullable Runs unpatched) {
         List<Problem> problems = new ArrayList<>();
+        // A cache, so that the output of each run is parsed only once.
         Map<Execution, Map<String, String>> complaintsByRun = new IdentityHashMap<>();
         complaints(run, reference).forEach((name, text) -> {
             Predicate<Execution> shows = other -> complaintsByRun
@@ -129,14 +130,15 @@ public record ProgramJudgement(Execution run, @Nullable Execution onBase, List<P
      * Decides whether the patch, the base or chance is to blame for a problem.
      *
      * @param shows whether a run has the problem
-     * @param repeats at how many start times the patched kernel must have it
+     * @param requiredStarts at how many start times the patched kernel must have the problem
      */
-    private static Blame blame(Runs patched, @Nullable Runs base, Predicate<Execution> shows, int repeats) {
+    private static Blame blame(Runs patched, @Nullable Runs base, Predicate<Execution> shows, int requiredStarts) {
+        // This tries each start time on the base. If the problem never shows there, it tries the patched kernel.
         Noise.Decision<Integer> decision = Noise.decide(
                 IntStream.range(0, STARTS).boxed(),
-                start -> base == null ? Noise.Sighting.ABSENT : sighting(base.at(start), shows),
-                start -> shows.test(patched.at(start)),
-                repeats,
+                /* onBase= */ start -> base == null ? Noise.Sighting.ABSENT : sighting(base.at(start), shows),
+                /* onPatched= */ start -> shows.test(patched.at(start)),
+                requiredStarts,
                 Stop.NEVER);
         return switch (decision.cause()) {
             case PATCH -> Blame.NEW;
@@ -146,6 +148,7 @@ public record ProgramJudgement(Execution run, @Nullable Execution onBase, List<P
         };
     }
 
+    /** Whether a run on the base shows the problem. If the run did not finish, its silence proves nothing. */
     private static Noise.Sighting sighting(Execution onBase, Predicate<Execution> shows) {
         if (shows.test(onBase)) {
             return Noise.Sighting.SHOWN;
@@ -153,14 +156,12 @@ public record ProgramJudgement(Execution run, @Nullable Execution onBase, List<P
         return onBase.hasEnded() ? Noise.Sighting.ABSENT : Noise.Sighting.UNKNOWN;
     }
 
-    /** The problems that a program reports itself, by name. */
+    /** The complaints of a run, as a map from the name of each to its text. */
     private static Map<String, String> complaints(Execution execution, TestOutput reference) {
         return execution.hasEnded() ? TestOutput.of(execution).problems(reference) : Map.of();
     }
 
-    /**
-     * The runs of one kernel, by start time. Each is made when it is first needed, and they must be asked for in order.
-     */
+    /** The runs of one kernel, by start time. A run is made when it is first asked for, which must be in order. */
     private record Runs(Kernel kernel, boolean checksLeaks, List<Execution> done) {
         Execution at(int start) {
             if (start == done.size()) {

@@ -18,30 +18,33 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds, confirms and shrinks a {@link Regression}. A regression is a difference from the base, the kernel without the
- * patch, so each test of it runs both kernels. It is confirmed by disturbing the program's timing and page frames: the
- * base must never show it, and the patched kernel must show it often.
+ * Finds, confirms and shrinks a {@link Regression}: a test program does worse on a patched kernel than on the base, the
+ * kernel without the patch. For example, a call now returns an error. Each test for a regression runs both kernels.
+ *
+ * <p>The difference could be chance, since any patch shifts timing and page frames. So the program is run again in
+ * <i>disturbed</i> variants, which start later and get other page frames. The regression is confirmed if the base never
+ * has the bad result in these variants, and the patched kernel has it often.
+ *
+ * @param tested the patched kernel
+ * @param kernel the features of the patched kernel
  */
 public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop stop) {
-    /** In how many disturbed runs the patched kernel must show the regression. That hardly ever happens by chance. */
+    /** How many disturbed variants must show the regression. Chance hardly ever makes a quarter of them show it. */
     private static final int REPEATS = Disturbance.SWEEP.size() / 4;
 
-    /** The first regression in a program, or null. */
+    /** Runs the {@code earlier} programs and then {@code program}. Returns the first regression in it, or null. */
     public @Nullable Finding findRegression(List<Program> earlier, Program program) {
         return Finding.findRegression(tested, base, earlier, program);
     }
 
-    /**
-     * Confirms a regression as the search has found it, and shrinks it if asked to. Appends each attempt to
-     * {@code log}.
-     */
-    Judgement judge(Finding raw, boolean shrink, List<Attempt> log) {
-        Judgement judgement = confirm(raw, log);
+    /** Confirms a regression, and shrinks it if asked to. Records in {@code log} what was tried, for the report. */
+    Judgement judge(Finding unshrunk, boolean shrink, List<Attempt> log) {
+        Judgement judgement = confirm(unshrunk, log);
         if (!shrink || !(judgement instanceof Judgement.New)) {
             return judgement;
         }
-        // Shrinking may end in a difference that timing explains. So the result is confirmed again, and dropped if it
-        // fails.
+        // The shrunk program may differ between the kernels only by chance, so it must be confirmed too. If it is not
+        // confirmed, the judgement of the unshrunk program stands.
         Finding smallest = Shrinker.shrink(tested, kernel, stop, judgement.finding(), this::reproduce);
         log.add(Attempt.Shrink.of(judgement.finding(), smallest));
         Judgement shrunk = confirm(smallest, log);
@@ -54,7 +57,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
         return found != null && found.failure().sameAs(finding.failure()) ? found : null;
     }
 
-    /** Runs the disturbed variants of a finding on both kernels, and judges it by the results. */
+    /** Runs the disturbed variants of a finding on both kernels. Returns {@code New} if they confirm the regression. */
     private Judgement confirm(Finding finding, List<Attempt> log) {
         List<Finding> repeats = new ArrayList<>();
         Predicate<Finding> repeatsWithPatch = variant -> {
@@ -65,14 +68,17 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
             return repeated != null;
         };
         Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(finding));
+        // This runs the variants on the base. If none has the bad result there, it runs them on the patched kernel.
         Noise.Decision<Finding> decision =
                 Noise.decide(variants, this::sightingOnBase, repeatsWithPatch, REPEATS, stop);
         log.add(Attempt.OnBase.of(Attempt.Question.OTHER_FRAMES, decision));
-        if (decision.isReal() || decision.cause() == Noise.Cause.CHANCE) {
-            log.add(new Attempt.Repeat(decision.isReal()));
+        boolean ranOnPatchedKernel = decision.isReal() || decision.cause() == Noise.Cause.CHANCE;
+        if (ranOnPatchedKernel) {
+            boolean repeatedOftenEnough = decision.isReal();
+            log.add(new Attempt.Repeat(repeatedOftenEnough));
         }
         return switch (decision.cause()) {
-            // Prefer the undisturbed programs, if they show the regression.
+            // Report the undisturbed programs if they show the regression, and else the first variant that does.
             case PATCH -> new Judgement.New(Objects.requireNonNullElse(reproduce(finding), repeats.get(0)));
             case BASE -> new Judgement.Known(finding, Judgement.Rule.OTHER_FRAMES);
             case CHANCE -> new Judgement.Unconfirmed(finding, Judgement.Reason.DEPENDS_ON_TIMING);
@@ -80,6 +86,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
         };
     }
 
+    /** Whether the base, too, has the patched kernel's bad result when it runs a variant. */
     private Noise.Sighting sightingOnBase(Finding variant) {
         Outcome outcome = base.run(variant.earlier(), variant.program(), /* profile= */ false);
         Failure failure = outcome.failure();

@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Decides for a {@link NearbyInquiry} whether the base, the kernel without the patch, shows the disputed bug in a
- * nearby program. A nearby program differs from the failing program by one edit, such as an added call.
+ * Decides whether the base, the kernel without the patch, has the same bug as the patched kernel. A test program has
+ * failed on the patched kernel only. {@link NearbyInquiry} then asks this class about each <i>nearby</i> program, which
+ * differs from the failing program by one edit, such as an added call.
  *
  * <p>Failures are first matched by their <i>title</i>, a short description such as {@code WARNING in unuse_pte}.
  */
@@ -25,12 +26,13 @@ final class SameBugCheck {
     private static final Set<Failure.Kind> CORRUPTIONS = EnumSet.of(
             Failure.Kind.LOST_DATA, Failure.Kind.LOST_TAGS, Failure.Kind.WRONG_DATA, Failure.Kind.WRONG_TAGS);
 
+    /** The two kernels, and the failure that only the patched kernel has shown so far. */
     private final DisputedFailure disputed;
 
     /** The failure of the patched kernel. */
     private final Failure failure;
 
-    /** The disputed finding without the calls after its failure. */
+    /** The patched kernel's failure with its program, cut off after the failing call. */
     private final Finding trimmed;
 
     SameBugCheck(DisputedFailure disputed) {
@@ -47,13 +49,21 @@ final class SameBugCheck {
      * Whether the base's failure in a nearby program is the same bug as the patched kernel's.
      *
      * <p>The same title is not enough: an added call may trigger an old bug all by itself, which must not excuse a new
-     * bug. So the base must also need each step that the patched kernel needs. The title of a crash names a function,
-     * and so is stronger evidence. For a crash it is enough if the base needs most of those steps.
+     * bug. So each step (a call, or a race of calls) is left out in turn. If the patched kernel needs a step in order
+     * to fail, the base must need that step too.
+     *
+     * <p>The title of a crash names a function, and so is stronger evidence. For a crash it is enough if the kernels
+     * disagree about fewer than half of the steps.
      */
     private boolean baseFailsForSameReason(Program nearby) {
-        if (!failsOnBase(nearby)
-                || !disputed.patchAddsNoLeak(trimmed.withLastProgram(nearby))
-                || !repeatsOnBase(nearby)) {
+        if (!failsOnBase(nearby)) {
+            return false;
+        }
+        // If the failure is a leak, both kernels must leak the same amount in the nearby program.
+        if (!disputed.patchAddsNoLeak(trimmed.withLastProgram(nearby))) {
+            return false;
+        }
+        if (!repeatsOnBase(nearby)) {
             return false;
         }
         List<Step> steps = trimmed.program().steps();
@@ -71,7 +81,7 @@ final class SameBugCheck {
         return isCrash ? baseNeedsMostSteps : baseNeedsAllSteps;
     }
 
-    /** Whether the base fails on a program again, this time with the full leak check. */
+    /** Whether the base fails on a program again. This run has the full leak check, and the first had a short one. */
     private boolean repeatsOnBase(Program program) {
         return trimmed.withLastProgram(program).reproduceOn(disputed.base()) != null;
     }
@@ -83,7 +93,7 @@ final class SameBugCheck {
         return Program.of(program.setup(), steps).withoutUndefinedCalls();
     }
 
-    /** Whether the base has a failure with the disputed title, at any call of a program. */
+    /** Whether the base has a failure with the same title as the patched kernel's, at any call of a program. */
     boolean failsOnBase(Program program) {
         return failsOn(disputed.base(), program);
     }
@@ -95,11 +105,13 @@ final class SameBugCheck {
     }
 
     /**
-     * Whether the base gets a wrong value of any kind in the same page, in a nearby program without an added call.
+     * Whether a nearby program reads wrong data or tags on the base, from the same page as on the patched kernel. A
+     * program with an added call does not count.
      *
-     * <p>The titles need not match here, since the title of a wrong value depends on what the specification allowed.
-     * For example, after {@code MADV_FREE} the kernel may discard a page. A lost tag then looks like a discarded page,
-     * so the check reports the remaining data as wrong, and not the tag as lost.
+     * <p>The titles need not match here, since one bug can get different titles in two programs. For example, a bug
+     * loses a page's tags, which is normally reported as lost tags. But after {@code MADV_FREE} the kernel may discard
+     * the page, and then zero tags are correct. The same bug is now reported as wrong data, since a discarded page
+     * should have lost its data too.
      */
     private boolean baseCorruptsSamePage(Program nearby) {
         Violation.Mismatch withPatch = failure.mismatch();
@@ -120,9 +132,10 @@ final class SameBugCheck {
 
     /** The page of a wrong value, counted from the start of the address space. */
     private static int absolutePage(Program program, Failure failure, Violation.Mismatch value) {
+        // A failure counts calls from 1.
         Call read = program.calls().get(failure.call() - 1);
-        // The call starts at page "va" of the address space, or at page "off" of a file. The wrong value's page is
-        // counted from that start.
+        // The call starts at page "va" of the address space, or at page "off" of a file. It has only one of these
+        // arguments, and the other is 0. The wrong value's page is counted from that start.
         return read.va() + read.get(Arg.OFF) + value.page();
     }
 }

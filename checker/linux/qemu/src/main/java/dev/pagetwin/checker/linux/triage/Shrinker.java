@@ -9,8 +9,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Shrinks a failing program for the {@link Judge} and for the command {@code linux shrink}. The method is delta
- * debugging: edit the program, run it, and keep the edit if the kernel still has the same failure.
+ * Shrinks a {@link Finding}: a kernel's failure, with the test programs that cause it. The {@link Judge} and the
+ * command {@code linux shrink} use this. The method is delta debugging: edit the program, run it, and keep the edit if
+ * the kernel still has the same failure.
  *
  * <p>This class only sets the order of the edits, from coarse to fine. {@link CallDropper}, {@link CallSimplifier} and
  * {@link EarlierProgramShrinker} make the edits. {@link ShrinkingCase} runs each edited program, and remembers the
@@ -25,7 +26,7 @@ public final class Shrinker {
      *
      * @param start a failure that repeats, with the programs that cause it
      * @param isAcceptable the caller's veto: a smaller finding that fails is kept only if this predicate accepts it
-     * @param looksKnown whether a finding looks like a known bug, which deserves much less work
+     * @param looksKnown whether a finding looks like a known bug. If so, shrinking gets a much smaller budget.
      */
     public static Finding shrink(
             Runner runner,
@@ -34,6 +35,7 @@ public final class Shrinker {
             Finding start,
             Predicate<Finding> isAcceptable,
             Predicate<Finding> looksKnown) {
+        // How often each run must read the kernel's leak counters; 0 if the failure shows without a leak check.
         int leakReadings = start.leakReadingsNeededOn(runner);
         Function<Finding, @Nullable Finding> runCandidate = candidate -> {
             Finding repeated = candidate.findIn(candidate.runOn(runner, leakReadings));
@@ -43,8 +45,8 @@ public final class Shrinker {
     }
 
     /**
-     * Shrinks with the caller's own test. {@code runCandidate} runs a candidate, and returns the candidate's failure,
-     * or null if it passes.
+     * Shrinks with the caller's own test. {@code runCandidate} runs an edited finding, and returns it with the failure
+     * that the run has shown, or null if the run passes.
      */
     static Finding shrink(
             Runner runner,
@@ -52,7 +54,7 @@ public final class Shrinker {
             Stop stop,
             Finding start,
             Function<Finding, @Nullable Finding> runCandidate) {
-        return shrink(new ShrinkingCase(runner, kernel, stop, start, runCandidate, finding -> false));
+        return shrink(new ShrinkingCase(runner, kernel, stop, start, runCandidate, /* looksKnown= */ finding -> false));
     }
 
     private static Finding shrink(ShrinkingCase current) {

@@ -24,8 +24,8 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The smallest failing case that a {@link Shrinker} has found so far. A case is a failing program, its failure, and any
- * earlier programs that must run before it in the same boot.
+ * The smallest failing case that a {@link Shrinker} has found so far. A case is a failing test program, its failure,
+ * and any earlier programs that must run before it in the same boot. A {@link Finding} holds these three things.
  *
  * <p>The {@code try} methods take an edited case, called a candidate, and run it on the kernel. If the candidate has
  * the same failure, it is adopted as the current case and the method returns true. Once the budget is spent, candidates
@@ -49,7 +49,7 @@ final class ShrinkingCase {
 
     /**
      * The amounts by which a race's delay is shifted for a retry. The delay is the number of instructions until the
-     * second thread starts, and an edit tends to move the window of a race by about this much.
+     * second thread starts. After an edit, the delay that hits the race tends to differ by about this much.
      */
     private static final List<Integer> RACE_SHIFTS = List.of(-250, 250, -700, 700, 1800);
 
@@ -58,7 +58,7 @@ final class ShrinkingCase {
     private final Stop stop;
     private final Finding start;
 
-    /** Runs a candidate, and returns its failure or null. */
+    /** Runs a candidate. Returns it with the failure of that run, or null if the run does not have the same failure. */
     private final Function<Finding, @Nullable Finding> runCandidate;
 
     private final Predicate<Finding> looksKnown;
@@ -135,7 +135,7 @@ final class ShrinkingCase {
         return tryPrograms(earlier, edited);
     }
 
-    /** Tries an edit of the failing program, after other earlier programs. */
+    /** Tries a candidate in which the earlier programs may be edited too. */
     boolean tryPrograms(List<Program> editedEarlier, Program edited) {
         return !isOutOfBudget() && tryProgramsIgnoringBudget(editedEarlier, edited);
     }
@@ -157,7 +157,7 @@ final class ShrinkingCase {
         return shouldGiveUp() || costSoFar() > (isStall() ? BUDGET_IF_STALL : BUDGET);
     }
 
-    /** Whether shrinking is interrupted, or has used up the small budget for what looks like a known bug. */
+    /** Whether shrinking is interrupted, or the failure looks like a known bug and has used up its small budget. */
     boolean shouldGiveUp() {
         if (stop.shouldStop()) {
             return true;
@@ -177,11 +177,11 @@ final class ShrinkingCase {
     /** Whether a candidate has calls, the kernel supports them, and all its programs can run in one boot. */
     private boolean canRun(Finding candidate) {
         Program last = candidate.program();
-        Call boot = Runner.bootSettings(last.setup());
+        Call bootSettings = Runner.bootSettings(last.setup());
         return !last.calls().isEmpty()
                 && kernelSupports(last)
                 && candidate.earlier().stream()
-                        .allMatch(before -> Runner.bootSettings(before.setup()).equals(boot));
+                        .allMatch(before -> Runner.bootSettings(before.setup()).equals(bootSettings));
     }
 
     private boolean kernelSupports(Program candidate) {
@@ -219,8 +219,8 @@ final class ShrinkingCase {
 
     /**
      * Retries a candidate that did not fail, with other delays in its last race. An edit shifts the race's window a
-     * little, so the old delay may now miss it. The extra runs are made only if the candidate is short, and is shorter
-     * than the current case. Returns whether a retry was adopted.
+     * little, so the old delay may now miss it. To save time, the candidate is retried only if it is shorter than the
+     * current case, and has fewer than {@link #MAX_RETIMED_CALLS} calls. Returns whether a retry was adopted.
      */
     private boolean adoptWithShiftedRace(Finding candidate) {
         List<Call> calls = candidate.program().calls();

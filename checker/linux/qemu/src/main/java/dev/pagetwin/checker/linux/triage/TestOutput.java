@@ -12,10 +12,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The result of a user's program: its top-level KTAP lines, and how it ended. The format is that of the kernel's
- * {@code Documentation/dev-tools/ktap.rst}.
+ * What a user's test program has reported: its top-level KTAP lines, and how it ended. KTAP is the output format of the
+ * kernel's selftests; see {@code Documentation/dev-tools/ktap.rst}.
  *
- * @param cases the result lines, by their number. Names cannot serve as keys: they repeat, and change with the result.
+ * @param cases the result lines, by their number. Names cannot serve as keys: two cases may have the same name, and a
+ *     case may print another name when it fails.
  * @param abnormalEnding what is wrong apart from the cases, such as {@code was killed by SIGBUS}; else empty
  * @param skipped whether the whole program skipped itself
  */
@@ -61,14 +62,16 @@ public record TestOutput(SortedMap<Integer, Case> cases, String abnormalEnding, 
         for (String line : run.output().lines().toList()) {
             Matcher result = RESULT.matcher(line);
             Matcher planned = PLAN.matcher(line);
-            if (result.matches() && isResultLine(line, result.group(2) != null, plannedCases != NO_PLAN)) {
+            if (result.matches()
+                    && isResultLine(
+                            line, /* hasNumber= */ result.group(2) != null, /* hasPlan= */ plannedCases != NO_PLAN)) {
                 String number = result.group(2);
-                // A child process repeats its parent's numbers. The later line replaces the earlier line, unless that
-                // reports a failure.
+                // A number can occur twice, since a forked child reuses its parent's numbers. Keep the earlier line if
+                // it reports a failure, and else the later line.
                 cases.merge(
                         number == null ? cases.size() + 1 : Integer.parseInt(number),
                         new Case(reported(line), line),
-                        (first, second) -> first.reported == KtapResult.NOT_OK ? first : second);
+                        (earlier, later) -> earlier.reported == KtapResult.NOT_OK ? earlier : later);
             } else if (planned.matches()) {
                 plannedCases = Integer.parseInt(String.valueOf(planned.group(1)));
             } else if (line.startsWith("Bail out!")) {
@@ -110,13 +113,14 @@ public record TestOutput(SortedMap<Integer, Case> cases, String abnormalEnding, 
         if (cases.size() < plannedCases && status != SKIP_WAIT_STATUS) {
             return (bailedOut ? "bailed out" : "ended") + " after " + cases.size() + " of " + plannedCases + " cases";
         }
-        boolean failed = cases.stream().anyMatch(result -> result.reported == KtapResult.NOT_OK);
+        boolean hasFailedCase = cases.stream().anyMatch(result -> result.reported == KtapResult.NOT_OK);
         if (bailedOut) {
-            // Selftests also bail out to sum up their failed cases.
-            return failed && plannedCases != NO_PLAN ? "" : "bailed out";
+            // A selftest that has run all its planned cases also prints "Bail out!" if some of them have failed.
+            boolean onlySumsUpFailures = hasFailedCase && plannedCases != NO_PLAN;
+            return onlySumsUpFailures ? "" : "bailed out";
         }
-        // A failed case explains an exit code other than 0.
-        return failed || status == 0 || status == SKIP_WAIT_STATUS ? "" : Signals.ending(status);
+        boolean isExitCodeExplained = hasFailedCase || status == 0 || status == SKIP_WAIT_STATUS;
+        return isExitCodeExplained ? "" : Signals.ending(status);
     }
 
     /** Whether some case has passed. A program without cases passes by ending normally. */
@@ -125,8 +129,11 @@ public record TestOutput(SortedMap<Integer, Case> cases, String abnormalEnding, 
     }
 
     /**
-     * Returns the problems of this run, each as a name that is the same in every run and a text for the report. They
-     * are the failed cases, a bad ending, and whatever is skipped here although it passes in {@code reference}.
+     * Returns the problems of this run: its failed cases, an abnormal ending, and whatever it skips although that
+     * passes in {@code reference}. Each key names a problem, and is the same in every run. Each value is a text for the
+     * report.
+     *
+     * @param reference the output to compare with, normally from the kernel without the patch
      */
     Map<String, String> problems(TestOutput reference) {
         Map<String, String> problems = new LinkedHashMap<>();

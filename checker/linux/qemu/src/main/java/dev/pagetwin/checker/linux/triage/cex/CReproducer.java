@@ -20,12 +20,11 @@ import java.util.Map;
 
 /**
  * Writes the <i>long</i> C reproducer of a failure: one C file that runs as init of a VM, without pagetwin. It works
- * for any program, unlike the short reproducers of the package {@code repro}.
+ * for any test program, unlike the short reproducers of the package {@code repro}.
  *
- * <p>The file is the source of the executor, our program in the guest that makes the calls, plus generated tables.
- * Normally pagetwin, on the host, sends the calls to the executor and judges the results. The tables replace the host:
- * they list the calls, the values to check and the <i>leak counters</i>, which are kernel counters that must not keep
- * they list the calls, the values to check, and the kernel counters that must not keep growing when the calls are
+ * <p>Normally pagetwin runs on the host, and sends system calls to the <i>executor</i>, a C program in the guest. The
+ * reproducer is the executor's source, plus generated tables that take the host's place. The tables list the calls, the
+ * values to check, and the <i>leak counters</i>: kernel counters that must not keep growing when the calls are
  * repeated.
  *
  * <p>The failure comes either from a real kernel, or from the <i>model</i>, pagetwin's Java implementation of Linux's
@@ -43,8 +42,8 @@ public final class CReproducer {
     private CReproducer() {}
 
     /**
-     * Returns the reproducer for a failure that was found on a kernel. It applies the user's {@code --set} settings,
-     * and looks for the recorded failure.
+     * Returns the reproducer for a failure that was found on a kernel. The reproducer first applies the kernel settings
+     * that the user gave with {@code --set}, and then looks for the recorded failure.
      */
     public static String of(KernelCex cex) {
         Program program = cex.finding().program();
@@ -60,7 +59,7 @@ public final class CReproducer {
                 program,
                 checks,
                 leakCounters,
-                BlindSpots.ofKernelFailure(cex.finding(), cex.pageSize()),
+                /* blindSpot= */ BlindSpots.ofKernelFailure(cex.finding(), cex.pageSize()),
                 /* expectsProcessDeath= */ failure.kind() == Failure.Kind.PROCESS_DIED,
                 /* mustComplete= */ Regression.isEarlyEnd(failure),
                 cex.settings());
@@ -82,7 +81,7 @@ public final class CReproducer {
      * make a real kernel take the same steps, and the result of each read is checked. The reproducer assumes a kernel
      * with 4K pages and every feature.
      *
-     * @throws Untranslatable if user space cannot cause a step, or the program would expose another owner's memory
+     * @throws Untranslatable if user space cannot cause a step, or the program could expose another process's memory
      */
     public static String of(Counterexample cex) throws Untranslatable {
         if (couldExposeOtherOwner(cex)) {
@@ -91,6 +90,7 @@ public final class CReproducer {
         Capabilities kernel =
                 new Capabilities(/* release= */ "", MODEL_PAGE_SIZE, /* missing= */ Map.of(), /* countsSlabs= */ true);
         Program program = Translator.translate(cex, kernel);
+        // The divergence is the counterexample's failure: where the model first departs from its specification.
         List<String> violatedInvariants = cex.divergence().broken();
         boolean leaks = violatedInvariants.stream().anyMatch(StepReplay.LEAK_PROPERTIES::contains);
         List<String> notes = new ArrayList<>(List.of(
@@ -102,9 +102,9 @@ public final class CReproducer {
                 cex.id(),
                 kernel.pageSize(),
                 program,
-                Expectations.of(program),
-                leaks ? MODEL_LEAK_COUNTERS : List.of(),
-                leaks ? BlindSpots.NONE : BlindSpots.ofInvariants(violatedInvariants),
+                /* checks= */ Expectations.of(program),
+                /* leakCounters= */ leaks ? MODEL_LEAK_COUNTERS : List.of(),
+                /* blindSpot= */ leaks ? BlindSpots.NONE : BlindSpots.ofInvariants(violatedInvariants),
                 /* expectsProcessDeath= */ false,
                 /* mustComplete= */ false,
                 /* settings= */ List.of());
@@ -122,14 +122,15 @@ public final class CReproducer {
     }
 
     /**
-     * Assembles the file from these parts, in order: the comment, the header with the constants that the host and the
-     * executor share, reproducer.h, the tables, the executor's other headers, and reproducer.c with {@code main()}.
+     * Assembles the file from these parts, in order: the comment, the protocol header (the constants that the host and
+     * the executor share), reproducer.h, the tables, the executor's other headers, and reproducer.c with
+     * {@code main()}.
      */
     private static String source(ReproducerTables tables, List<String> notes) {
         StringBuilder text = new StringBuilder(LICENSE + ReproducerComment.of(tables, notes));
         for (String line :
                 CSources.EXECUTOR.body(CSources.PROTOCOL_HEADER).lines().toList()) {
-            // Wrap the long lines of that header, except for preprocessor directives, which must stay on one line.
+            // Wrap the protocol header's long lines, except for preprocessor directives, which must stay on one line.
             boolean wraps = line.length() > KernelCexText.WIDTH && !line.startsWith("#");
             text.append(wraps ? String.join("\n\t", ReproducerComment.wrap(line)) : line)
                     .append('\n');

@@ -18,17 +18,22 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Predicts what each access of a program may observe, as checks for a {@link CReproducer}. The program is translated
- * from a counterexample of the model, so no run on a kernel has recorded any values.
+ * Predicts what each memory access of a test program may observe, and returns the predictions as checks for a
+ * {@link CReproducer}. This is needed for a program that was translated from a counterexample of the Java model. Such a
+ * program has never run on a kernel, so there are no recorded values to compare with.
  *
- * <p>Such a program has no race, userfaultfd or injected failure, so its VMAs alone decide which accesses fault. Where
- * a page has several possible contents, each granule (the 16 bytes that share a tag) is checked alone. That may miss a
- * page that wrongly mixes two contents, but never raises a false alarm.
+ * <p>The predictions come from a {@link SyscallOracle}, which follows the calls and tracks the VMAs and the possible
+ * contents of each page. The program has no race, userfaultfd or injected failure, so its VMAs alone decide which
+ * accesses fault.
+ *
+ * <p>If a page has several possible contents, each granule (the 16 bytes that share a tag) is checked on its own. That
+ * may miss a page that wrongly mixes two contents, but never raises a false alarm.
  */
 final class Expectations {
+    /** The value "no fault", as the list of values of a check. */
     private static final List<Long> NO_FAULT = List.of((long) Observation.Fault.NONE.ordinal());
 
-    /** Consecutive pages or granules with the same value. */
+    /** Consecutive pages or granules with the same value, which can share one check. */
     private record Run<T>(ReproducerCheck.Span span, T value) {}
 
     private Expectations() {}
@@ -50,8 +55,8 @@ final class Expectations {
             if (call.type().readsMapped(Content.Field.TAG)) {
                 checks.addAll(readChecks(memory, callNumber, call, Content.Field.TAG));
             }
-            // The oracle tracks the possible contents of each page, and narrows them down to the values that a read has
-            // seen. No values were seen here, so reads are not passed to the oracle.
+            // The oracle would take the values that a read has seen as the page's true content. There are no such
+            // values here, so reads are not passed to the oracle.
             if (!isRead(call)) {
                 oracle = advance(oracle, call, faults);
             }
@@ -63,7 +68,7 @@ final class Expectations {
     private static List<ReproducerCheck> faultChecks(int callNumber, Call call, List<Observation.Fault> faults) {
         List<ReproducerCheck> checks = new ArrayList<>();
         // The check is "the fault is NONE" or "the fault is not NONE". The kind of fault is left open.
-        for (Run<Observation.Fault> pages : splitIntoRuns(0, faults.size(), faults::get)) {
+        for (Run<Observation.Fault> pages : splitIntoRuns(/* from= */ 0, faults.size(), faults::get)) {
             ReproducerCheck.Rule rule = pages.value() == Observation.Fault.NONE
                     ? ReproducerCheck.Rule.ONE_OF
                     : ReproducerCheck.Rule.NONE_OF;
@@ -81,12 +86,13 @@ final class Expectations {
     /** Predicts whether an access faults on one of its pages. A ptrace write needs only a readable VMA. */
     private static Observation.Fault predictFault(Memory memory, Call call, int page) {
         Vma.Flag access = isRead(call) || call.type() == CallType.PTRACE_POKE ? Vma.Flag.READ : Vma.Flag.WRITE;
+        // An access without an address, such as a read of a file, cannot fault.
         boolean isAllowed = !call.type().takes(Arg.VA)
                 || memory.vma(call.mm(), call.va() + page).permits(access);
         return isAllowed ? Observation.Fault.NONE : Observation.Fault.SIGSEGV;
     }
 
-    /** Advances the oracle by a call that succeeds, with the predicted faults. */
+    /** Tells the oracle that a call has succeeded with the predicted faults. The call has read nothing. */
     private static SyscallOracle advance(SyscallOracle oracle, Call call, List<Observation.Fault> faults) {
         List<Observation.Access> pages = faults.stream()
                 .map(fault -> new Observation.Access(fault, Content.ZERO))
@@ -98,22 +104,28 @@ final class Expectations {
         }
     }
 
-    /** Returns the checks of the data or tags that a call reads. */
+    /**
+     * Returns the checks of the data or tags that a call reads. The pages are split into runs with the same possible
+     * contents. Within such a run, the granules are split into runs with the same allowed values. Each of these gets a
+     * check, such as "in pages 0 to 3, granules 1 to 255 have tag 0 or 5".
+     */
     private static List<ReproducerCheck> readChecks(Memory memory, int callNumber, Call call, Content.Field field) {
-        ReproducerCheck.ObservedField seen =
+        ReproducerCheck.ObservedField observed =
                 field == Content.Field.TAG ? ReproducerCheck.ObservedField.TAG : ReproducerCheck.ObservedField.DATA;
+        // A call reads either the one granule that it names, or whole pages.
         int granuleCount = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
-        IntFunction<Set<Content>> visible = page -> visibleContents(memory, call, page, field);
+        IntFunction<Set<Content>> contentsOfPage = page -> visibleContents(memory, call, page, field);
         List<ReproducerCheck> checks = new ArrayList<>();
-        for (Run<Set<Content>> pages : splitIntoRuns(0, call.len(), visible)) {
-            IntFunction<List<Long>> allowed = granule -> pages.value().stream()
+        for (Run<Set<Content>> pages : splitIntoRuns(/* from= */ 0, call.len(), contentsOfPage)) {
+            IntFunction<List<Long>> valuesOfGranule = granule -> pages.value().stream()
                     .map(content -> (long) content.get(field, granule))
                     .distinct()
                     .sorted()
                     .toList();
-            for (Run<List<Long>> granules : splitIntoRuns(call.get(Arg.GRANULE), granuleCount, allowed)) {
+            for (Run<List<Long>> granules : splitIntoRuns(call.get(Arg.GRANULE), granuleCount, valuesOfGranule)) {
+                List<Long> allowed = granules.value();
                 checks.add(new ReproducerCheck(
-                        callNumber, seen, pages.span, granules.span, ReproducerCheck.Rule.ONE_OF, granules.value()));
+                        callNumber, observed, pages.span, granules.span, ReproducerCheck.Rule.ONE_OF, allowed));
             }
         }
         return checks;

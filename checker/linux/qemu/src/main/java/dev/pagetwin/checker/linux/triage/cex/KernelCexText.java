@@ -25,10 +25,11 @@ import java.util.function.IntFunction;
 import java.util.stream.Stream;
 
 /**
- * Formats a kernel counterexample as plain text that fits in a mail: a title, the numbered calls, the failure, and a
- * legend of the calls. A "!" marks the failing call. A <i>step</i> is one call, or a <i>race</i>: a first call that is
- * preempted after a delay, while further calls run in a second thread. The calls of a race stand in two columns, one
- * for each thread.
+ * Formats a kernel counterexample, a test program with its failure, as plain text that fits in a mail. The text has a
+ * title, the numbered calls, the failure, and a legend of the calls. A "!" marks the failing call.
+ *
+ * <p>A program consists of <i>steps</i>. A step is one call or a race. In a race, a first call is preempted after a
+ * delay, and further calls run in a second thread. A race is shown in two columns, one for each thread.
  */
 public final class KernelCexText {
     /** The advice for a failure that is {@link Failure#mayBeSecurityBug()}. */
@@ -73,7 +74,7 @@ public final class KernelCexText {
         return lines;
     }
 
-    /** Formats the programs that must run before the failing one. Their calls have no numbers. */
+    /** Formats the programs that must run before the failing program in the same boot. Their calls have no numbers. */
     private static List<String> earlierProgramLines(Finding finding) {
         List<String> lines = new ArrayList<>();
         List<Program> earlier = finding.earlier();
@@ -178,13 +179,13 @@ public final class KernelCexText {
      */
     public static String formatValue(Violation.Mismatch mismatch, long value) {
         ReproducerCheck.ObservedField field = ReproducerCheck.field(mismatch);
-        // TORN stands for bytes that match no value that a program can store.
+        // TORN is the code for data that no program can have stored, such as a mix of different bytes.
         if (field == ReproducerCheck.ObservedField.DATA && value == Content.TORN) {
             return "mixed bytes";
         }
         String name = field == ReproducerCheck.ObservedField.RESULT
                 ? Errno.text(value)
-                : ReproducerCheck.name(field, value, "");
+                : ReproducerCheck.name(field, value, /* faultPrefix= */ "");
         return Output.lowerCaseName(field) + " " + name;
     }
 

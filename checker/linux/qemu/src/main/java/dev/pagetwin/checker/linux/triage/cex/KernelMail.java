@@ -14,14 +14,28 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Extracts a kernel counterexample from a file or a mail. The mail may be MIME-encoded, and the counterexample in it
- * may be quoted, rewrapped by a mailer, or interrupted by inline replies.
+ * may be quoted, rewrapped by a mailer, or interrupted by inline replies. Abridged, a counterexample looks like this:
+ *
+ * <pre>
+ * cex syscalls 1
+ * kernel    6.12.122
+ * ---
+ *      setup swap=zram
+ *   1  mmap mm=A va=0
+ * ---
+ * failure   lost data
+ * message   page 0, granule 0: read data 0, expected 1
+ * </pre>
  */
 public final class KernelMail {
-    /** A line of the format. Any other quoted text is the rest of a line that a mailer has wrapped. */
-    private static final Pattern START_OF_LINE = Pattern.compile(
-            "---|\\|.*|(kernel|pagesize|replay|oracle|failure|call|message|amount|value)  .*| *setup\\b.*| *\\d+  .*");
+    /** Matches a line that begins as the lines of a counterexample do. Other text continues a line that was wrapped. */
+    private static final Pattern START_OF_LINE = Pattern.compile("---" // a separator
+            + "|\\|.*" // a line of the failure's details, which starts with "|"
+            + "|(kernel|pagesize|replay|oracle|failure|call|message|amount|value)  .*" // a field and its value
+            + "| *setup\\b.*" // the settings of a program
+            + "| *\\d+  .*"); // a numbered call
 
-    /** A blank line, a signature separator of dashes, or a code fence of backticks. */
+    /** Matches a blank line, a signature separator of dashes, or a code fence of backticks. */
     private static final String END_OF_BLOCK = "-*|`+";
 
     private static final char NO_BREAK_SPACE = '\u00a0';
@@ -30,9 +44,10 @@ public final class KernelMail {
     private KernelMail() {}
 
     /**
-     * The first kernel counterexample, or null if there is none or the input is too long for one.
+     * Returns the first kernel counterexample in the input. Returns null if there is none, or if the input is too long.
      *
-     * @throws BadInput if it is malformed
+     * @param name the name of the input, for error messages
+     * @throws BadInput if the counterexample is malformed
      */
     public static @Nullable KernelCex find(String name, byte[] bytes) {
         if (bytes.length > Counterexamples.MAX_BYTES) {
@@ -48,9 +63,11 @@ public final class KernelMail {
                     .lines()
                     .toList();
             for (int i = 0; i < mailLines.size(); i++) {
-                Matcher first = Counterexamples.SYSCALLS_HEADER.matcher(mailLines.get(i));
-                if (first.matches()) {
-                    return unquote(name, mailLines, i, String.valueOf(first.group(1)));
+                Matcher header = Counterexamples.SYSCALLS_HEADER.matcher(mailLines.get(i));
+                if (header.matches()) {
+                    // The text before "cex syscalls", such as "> ".
+                    String quote = String.valueOf(header.group(1));
+                    return unquote(name, mailLines, i, quote);
                 }
             }
         }
@@ -66,8 +83,9 @@ public final class KernelMail {
     }
 
     /**
-     * Parses the counterexample that starts at line {@code first} of a mail. Only lines with the same quote prefix
-     * belong to it. It ends at the first blank line, signature separator or code fence after the failure's message.
+     * Parses the counterexample that starts at index {@code first} of a mail's lines. Only the lines that start with
+     * {@code quote} belong to it, and other lines count as blank. Once the field "message" has been read, the next
+     * {@link #END_OF_BLOCK} ends the counterexample.
      */
     private static KernelCex unquote(String name, List<String> mailLines, int first, String quote) {
         List<String> lines = new ArrayList<>();
@@ -85,12 +103,17 @@ public final class KernelMail {
                 mailLineNumbers.add(i + 1);
                 hasMessage |= line.startsWith("message");
             } else if (!line.isEmpty()) {
-                // A mailer has wrapped the previous line.
-                lines.add(lines.remove(lines.size() - 1) + " " + line.strip());
+                // A mailer has wrapped the previous line. Join the two parts again.
+                int previous = lines.size() - 1;
+                lines.set(previous, lines.get(previous) + " " + line.strip());
             }
         }
-        // Errors are reported with the mail's line numbers. One at the end of the input gets the line after the last.
+        // The parser reports errors with the mail's line numbers, which count from 1. The extra entry is for an error
+        // past the last line, such as a missing field.
         mailLineNumbers.add(mailLines.size() + 1);
-        return KernelCex.parse(name, lines, line -> mailLineNumbers.get(Math.min(line, mailLineNumbers.size()) - 1));
+        return KernelCex.parse(
+                name,
+                lines,
+                /* toFileLineNumber= */ line -> mailLineNumbers.get(Math.min(line, mailLineNumbers.size()) - 1));
     }
 }

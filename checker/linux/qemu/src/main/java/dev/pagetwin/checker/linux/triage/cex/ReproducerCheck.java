@@ -10,12 +10,13 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * One check in a {@link CReproducer}: what a call must observe in some granules of some of its pages. It becomes a
+ * One check in a generated C program that reproduces a failure ({@link CReproducer}). For example: "in call 4, granule
+ * 0 of pages 0 to 3 must have tag 1 or 2". A granule is the 16 bytes that share a tag. The check becomes a
  * {@code struct check} of reproducer.h.
  *
  * @param call the number of the call, from 1
- * @param field which part of the observation is checked
- * @param rule whether that must be one of the {@code values}, or none of them
+ * @param field what is checked: the data or tag that the call reads, its fault, or its return value
+ * @param rule whether the observed value must be one of the {@code values}, or none of them
  */
 record ReproducerCheck(int call, ObservedField field, Span pages, Span granules, Rule rule, List<Long> values) {
     /** A range of pages or granules, with both ends included. */
@@ -38,30 +39,32 @@ record ReproducerCheck(int call, ObservedField field, Span pages, Span granules,
     }
 
     /**
-     * Returns the check for a recorded failure of the call with this number. A failure lists all allowed values only
-     * for data and tags, and only if the program has no race. In other cases, the check just rejects the value that was
-     * found.
+     * Returns the check that detects a wrong value which a call has observed on a kernel. If all correct values are
+     * known, the check demands one of them. They are known only for data and tags, and only if the program has no race.
+     * Otherwise the check just rejects the wrong value.
      */
-    static ReproducerCheck ofRecordedFailure(Program program, int index, Violation.Mismatch value) {
-        ObservedField field = field(value);
-        Call call = program.calls().get(index - 1);
-        Span page = Span.of(value.page());
-        Span granule = Span.of(value.granule());
+    static ReproducerCheck ofRecordedFailure(Program program, int callNumber, Violation.Mismatch mismatch) {
+        ObservedField field = field(mismatch);
+        Call call = program.calls().get(callNumber - 1);
+        Span page = Span.of(mismatch.page());
+        Span granule = Span.of(mismatch.granule());
         boolean knowsAllAllowedValues =
                 (field == ObservedField.DATA || field == ObservedField.TAG) && !program.uses(Arg.RACE);
         if (knowsAllAllowedValues) {
-            return new ReproducerCheck(index, field, page, granule, Rule.ONE_OF, value.allowed());
+            return new ReproducerCheck(callNumber, field, page, granule, Rule.ONE_OF, mismatch.allowed());
         }
-        // userfaultfd returns a number of pages. If the recorded number was too large, so is every larger one.
-        boolean isPageCount = value.kind() == Violation.Kind.WRONG_RESULT && value.found() > 0;
-        long lastFailing = isPageCount ? Math.max(value.found(), call.len()) : value.found();
-        List<Long> failing =
-                LongStream.rangeClosed(value.found(), lastFailing).boxed().toList();
-        return new ReproducerCheck(index, field, page, granule, Rule.NONE_OF, failing);
+        // A positive result is the number of pages that a userfaultfd call has handled. If that number was too large,
+        // larger numbers are wrong too. So if a call on 4 pages has wrongly returned 2, the check rejects 2, 3 and 4.
+        boolean isPageCount = mismatch.kind() == Violation.Kind.WRONG_RESULT && mismatch.found() > 0;
+        long lastRejected = isPageCount ? Math.max(mismatch.found(), call.len()) : mismatch.found();
+        List<Long> rejected =
+                LongStream.rangeClosed(mismatch.found(), lastRejected).boxed().toList();
+        return new ReproducerCheck(callNumber, field, page, granule, Rule.NONE_OF, rejected);
     }
 
-    static ObservedField field(Violation.Mismatch value) {
-        return switch (value.kind()) {
+    /** The field in which a call has observed a wrong value. */
+    static ObservedField field(Violation.Mismatch mismatch) {
+        return switch (mismatch.kind()) {
             case LOST_DATA, WRONG_DATA -> ObservedField.DATA;
             case LOST_TAGS, WRONG_TAGS -> ObservedField.TAG;
             case WRONG_FAULT -> ObservedField.FAULT;
@@ -69,15 +72,16 @@ record ReproducerCheck(int call, ObservedField field, Span pages, Span granules,
         };
     }
 
-    /** The name of a fault, or the number. */
+    /** Formats a value. A fault gets its name after the prefix, as in {@code FAULT_SIGBUS}. The rest are numbers. */
     static String name(ObservedField field, long value, String faultPrefix) {
         Observation.Fault[] faults = Observation.Fault.values();
-        return field == ObservedField.FAULT && value >= 0 && value < faults.length
-                ? faultPrefix + faults[(int) value]
-                : Long.toString(value);
+        boolean isNamedFault = field == ObservedField.FAULT && value >= 0 && value < faults.length;
+        return isNamedFault ? faultPrefix + faults[(int) value] : Long.toString(value);
     }
 
-    /** Returns this check as a C initialiser. */
+    /**
+     * Returns this check as a C initialiser, such as <code>{ 4, SEEN_TAG, 0, 3, 0, 0, ONE_OF, VALUES(1, 2) }</code>.
+     */
     String toC() {
         String bounds = pages.first + ", " + pages.last + ", " + granules.first + ", " + granules.last;
         String names =

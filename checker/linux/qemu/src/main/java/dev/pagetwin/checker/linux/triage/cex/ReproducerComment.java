@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Writes the comment at the top of a {@link CReproducer}: notes on the failure, and how to build and run the file. */
+/**
+ * Writes the comment at the top of a {@link CReproducer}, a generated C file that reproduces a failure. The comment has
+ * notes on the failure, and says how to build and run the file.
+ */
 final class ReproducerComment {
     /** The memory of each NUMA node in the suggested QEMU command. */
     private static final int NODE_MEGABYTES = 192;
@@ -28,6 +31,7 @@ final class ReproducerComment {
 
     static String of(ReproducerTables tables, List<String> notes) {
         List<String> paragraphs = new ArrayList<>(notes);
+        // A blind spot is a reason why the reproducer may miss the failure.
         if (!tables.blindSpot().isEmpty()) {
             paragraphs.add("Reports SKIP unless a check fails, because " + tables.blindSpot() + ".");
         }
@@ -67,7 +71,10 @@ final class ReproducerComment {
                 .toList();
     }
 
-    /** The QEMU command that pagetwin itself would run, without its plugin and with the console on the terminal. */
+    /**
+     * The QEMU command that pagetwin itself would run for a program with these settings, but without pagetwin's QEMU
+     * plugin, and with the console on the terminal.
+     */
     private static String qemuCommand(Call setup) {
         VmConfig vm = new VmConfig(VmHost.PLAIN, Path.of("Image"), Path.of("init.cpio"), NODE_MEGABYTES);
         List<String> words = new ArrayList<>(vm.forSetup(setup).command());

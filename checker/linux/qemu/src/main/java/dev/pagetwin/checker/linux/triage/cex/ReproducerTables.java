@@ -12,14 +12,15 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * The generated part of a {@link CReproducer}: the C tables that say which calls to make and what to check.
- * reproducer.h declares their structures.
+ * The generated part of a {@link CReproducer}, a C file that reproduces a failure without pagetwin. It consists of C
+ * tables that say which calls to make and what to check. reproducer.h declares their structures.
  *
+ * @param name the name of the test
  * @param checks the values that the calls must observe
  * @param leakCounters the names of the kernel counters that must not keep growing, such as "swap slots"
- * @param blindSpot why the failure may be there although no check fails, or empty; see {@link BlindSpots}
+ * @param blindSpot why the reproducer may miss the failure, or empty; see {@link BlindSpots}
  * @param expectsProcessDeath whether the failure is the death of a process
- * @param mustComplete whether the failure is that the program does not complete
+ * @param mustComplete whether the failure is that the program ends before its last call
  * @param settings the values that the user has given for kernel files, such as sysfs files, with {@code --set}
  */
 record ReproducerTables(
@@ -98,8 +99,8 @@ record ReproducerTables(
     }
 
     /**
-     * The rows of {@code program[]}: the setup, and then each call. A row sets only the arguments that differ from
-     * their defaults.
+     * The rows of {@code program[]}: first the setup, which holds the program's settings, and then each call. A row
+     * sets only the arguments that differ from their defaults.
      */
     private String programRows() {
         StringBuilder text = new StringBuilder();
@@ -117,7 +118,7 @@ record ReproducerTables(
 
     /** The C for an argument's value: a number, or a constant such as {@code ARG_SWAP_LOOP} if the value has a name. */
     private static String cConstant(Arg arg, int value) {
-        // The values of a number have no names, and those of a flag are named "no" and "yes".
+        // words() has the names of an argument's values. A number has none, and a flag has "no" and "yes".
         boolean isNumberOrFlag = arg.words().isEmpty() || arg.words().contains("yes");
         return isNumberOrFlag
                 ? Integer.toString(value)
@@ -126,8 +127,8 @@ record ReproducerTables(
 
     /** The rows of {@code must_succeed[]}: the types of the calls that are neither expected nor allowed to fail. */
     private String mustSucceedRows() {
-        // The kernel must reject a call that has Arg.ERROR, and a call whose type is a "refusal". In a program with
-        // Arg.UNCHECKED, the specification does not define the results, so any call may fail.
+        // A call is expected to fail if it has Arg.ERROR, or if it makes an invalid request on purpose (testsRefusal).
+        // In a program with Arg.UNCHECKED, the specification does not define the results, so any call may fail.
         return program.calls().stream()
                 .filter(call -> !call.has(Arg.ERROR) && !call.type().testsRefusal())
                 .map(Call::type)
@@ -143,9 +144,11 @@ record ReproducerTables(
         if (counter == null) {
             return "";
         }
+        // The unit is empty, or " kB" with its leading space.
         String label = counter.unit().isEmpty() ? counterName : counterName + " in" + counter.unit();
         StringBuilder text = new StringBuilder("\t{ \"" + label + "\", {\n");
-        // A counter is a sum of terms. Each term is a factor times the number that a key names in a kernel file.
+        // A counter is a sum of terms. Each term is a factor times a number, which is found by its key in a file such
+        // as /proc/meminfo.
         for (LeakCounter.Term term : counter.terms()) {
             text.append("\t\t{ " + term.factor() + ", \"" + term.path() + "\", \"" + term.key() + "\" },\n");
         }

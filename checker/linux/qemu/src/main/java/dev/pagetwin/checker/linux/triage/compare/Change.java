@@ -18,17 +18,20 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One change of behaviour that a patch causes, as a report shows it. A {@link Transition} is one call in one state of
- * the search, and an <i>observable</i> is something that a process can see, such as a result or a counter. A change
- * groups the transitions in which one observable differs from the base, the kernel without the patch. Its
- * <i>example</i> is the shortest of those transitions in which a second run has confirmed the difference.
+ * One way in which a patched kernel behaves differently from the base, the kernel without the patch. A report has an
+ * entry for each change.
+ *
+ * <p>An <i>observable</i> is something that a process can see, such as a call's result or a counter. A
+ * {@link Transition} is one call, made in one state of memory. A change groups all transitions in which the same
+ * observable differs between the kernels. The report shows only one of them, the <i>example</i>: the shortest
+ * transition whose difference a second run has confirmed.
  *
  * @param difference how the observable differs in the example
- * @param state the state after the example
- * @param program the calls of the example, without the final calls that only read the observables
- * @param counterexample the example with the observing calls, for a replay
+ * @param state the state of memory after the example's call
+ * @param program the calls that build the example's state, and then the example's call
+ * @param counterexample that program followed by calls that read the observables, for a replay
  * @param transitions all transitions of the group
- * @param otherObservableNames the names of the further observables that differ in the example
+ * @param otherObservableNames the names of the other observables that differ in the example
  */
 public record Change(
         Difference difference,
@@ -51,10 +54,9 @@ public record Change(
             List<Difference> differences,
             List<Transition> members) {
         Difference shown = findDifference(differences, observable).orElseThrow();
-        Finding counterexample = counterexample(
-                example.addressSpaceAfter(kernel).comparisonProgram(),
-                example.program().calls().size(),
-                shown);
+        Program withObservingCalls = example.addressSpaceAfter(kernel).comparisonProgram();
+        int callNumber = example.program().calls().size();
+        Finding counterexample = counterexample(withObservingCalls, callNumber, shown);
         return new Change(
                 shown,
                 example.after(),
@@ -64,12 +66,13 @@ public record Change(
                 otherObservables(differences, shown));
     }
 
-    private static Finding counterexample(Program whole, int call, Difference shown) {
+    /** Describes a difference as a failure of the call with this number, counted from 1, so that it can be replayed. */
+    private static Finding counterexample(Program whole, int callNumber, Difference shown) {
         String message = "is " + shown.now() + ", was " + shown.was();
         Failure failure = new Failure(
                 Failure.Kind.CHANGE,
-                shown.observable().toString(),
-                call,
+                /* subject= */ shown.observable().toString(),
+                callNumber,
                 message,
                 /* detail= */ "",
                 /* mismatch= */ null,
@@ -90,18 +93,17 @@ public record Change(
      */
     public static @Nullable String valueOn(Vm.Image kernel, Finding counterexample) {
         Program whole = counterexample.program();
-        // The calls that lead to the state in which the changed call is made.
-        Program path = ProgramSlice.through(whole, counterexample.failure().call() - 1);
-        if (path.equals(whole)) {
-            // The program ends before the changed call, so there is nothing to observe.
+        // The failure's call is the call that behaves differently. The prefix has the calls before it.
+        Program prefix = ProgramSlice.through(whole, counterexample.failure().call() - 1);
+        if (prefix.equals(whole)) {
+            // The program ends before that call, so there is nothing to observe.
             return null;
         }
+        String observable = counterexample.failure().subject();
         try (Runner runner = new Runner(kernel)) {
-            MeteredKernel.Observed seen =
-                    new MeteredKernel(runner, unused -> {}).observe(/* earlier= */ null, path, whole);
-            return seen.outcome().failure() == null
-                    ? seen.behaviour().value(counterexample.failure().subject())
-                    : null;
+            MeteredKernel metered = new MeteredKernel(runner, /* listener= */ unused -> {});
+            MeteredKernel.Observed seen = metered.observe(/* earlier= */ null, prefix, whole);
+            return seen.outcome().failure() == null ? seen.behaviour().value(observable) : null;
         }
     }
 

@@ -16,20 +16,21 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Groups the transitions that differ from the base, the kernel without the patch, into a few {@link Change}s. A
- * transition is one call in one state, and an <i>observable</i> is something that a process can see. One cause moves
- * many observables in many transitions, and should be reported once. So the grouping is greedy:
+ * Groups the many differences between a patched and an unpatched kernel into a few {@link Change}s for the report.
+ *
+ * <p>The kernels were compared in many <i>transitions</i>. A transition is one call, made in one state of memory. Each
+ * transition lists the <i>observables</i> that differ: things that a process can see, such as a result or a counter.
+ * One cause usually changes many observables in many transitions, but should be reported once. The grouping is greedy:
  *
  * <ol>
- *   <li>Pick the most telling observable: a call's result first, then data, and then the observable that differs most
- *       often.
+ *   <li>Pick an observable. Prefer a call's result, then data, and then the observable that differs most often.
  *   <li>Collect the transitions in which that observable differs. Run them again, one by one, until a run confirms that
- *       the difference is not just random variation (noise).
+ *       the difference is not <i>noise</i>, a chance effect of timing or page frames.
  *   <li>Create a {@link Change} from these transitions, and remove them. Repeat until no difference is left.
  * </ol>
  */
 final class ChangeGrouping {
-    /** Replaces the process and page of an observable, so that it is counted wherever it is seen. */
+    /** Stands in for an observable's process and page, so that it is counted together for all processes and pages. */
     private static final String ANY_PLACE = "";
 
     private final Comparer comparer;
@@ -37,7 +38,7 @@ final class ChangeGrouping {
     /** The transitions that are in no change yet, shortest first. */
     private final List<Transition> ungrouped;
 
-    /** The differences that were no noise, for each transition that was run again. */
+    /** For each transition that was run again, the differences that the new runs have confirmed. */
     private final Map<Transition, List<Difference>> confirmed = new IdentityHashMap<>();
 
     /** The observables that an earlier change has reported, and that are now ignored in every transition. */
@@ -66,7 +67,7 @@ final class ChangeGrouping {
         return noisyTransitions;
     }
 
-    /** The name of the observable that heads the next change, or null if no difference is left. */
+    /** Step 1: returns the name of the observable for the next change, or null if no difference is left. */
     private @Nullable String nextObservable() {
         ungrouped.removeIf(transition -> remainingDifferences(transition).isEmpty());
         // Count the transitions for each observable, whichever process or page it is seen in.
@@ -94,8 +95,8 @@ final class ChangeGrouping {
     }
 
     /**
-     * The transitions in which an observable differs. Transitions are run again only until the first has confirmed the
-     * difference. The rest are taken on trust.
+     * Step 2: returns the transitions in which an observable differs. Once one transition has confirmed the difference,
+     * the later transitions are accepted without running them again.
      */
     private List<Transition> transitionsDifferingIn(String observable) {
         List<Transition> members = new ArrayList<>();
@@ -111,26 +112,26 @@ final class ChangeGrouping {
         return members;
     }
 
-    /**
-     * Creates a {@link Change} from these transitions, and removes the differences that it covers from the grouping.
-     */
+    /** Step 3: creates a {@link Change} from these transitions, and removes what it covers from the grouping. */
     private Change extractChange(String observable, List<Transition> members) {
+        // The report shows one example. Use a simplified form of the shortest member, if that confirms the difference.
         Transition simplest = comparer.simplify(members.get(0), observable);
         rerunToDropNoise(simplest);
         Transition example = differsIn(simplest, observable) ? simplest : members.get(0);
         Change change = Change.of(comparer.features(), observable, example, remainingDifferences(example), members);
-        if (concernsPages(example)) {
+        if (hasMajorDifference(example)) {
             ungrouped.removeIf(transition -> differsIn(transition, observable));
         } else {
-            // Only counters or the like differ, and a counter may differ in every transition. Keep each transition that
-            // also differs in its pages, so that this difference is reported as a separate change.
-            ungrouped.removeIf(transition -> differsIn(transition, observable) && !concernsPages(transition));
+            // The example differs only in minor things, such as a counter. A counter may differ in every transition, so
+            // removing all members could hide a major difference. Keep the members that have one, and from now on
+            // ignore the observables that this change reports.
+            ungrouped.removeIf(transition -> differsIn(transition, observable) && !hasMajorDifference(transition));
             reportedObservables.addAll(change.observableNames());
         }
         return change;
     }
 
-    /** Runs a transition again, unless that was done before, and records which of its differences are no noise. */
+    /** Runs a transition again, unless that was done before, and records which of its differences are confirmed. */
     private void rerunToDropNoise(Transition transition) {
         if (confirmed.containsKey(transition)) {
             return;
@@ -142,7 +143,7 @@ final class ChangeGrouping {
         }
     }
 
-    /** The differences of a transition that are neither known to be noise, nor accounted for. */
+    /** The differences of a transition, except those that were found to be noise or are already reported. */
     private List<Difference> remainingDifferences(Transition transition) {
         return confirmed.getOrDefault(transition, transition.differences()).stream()
                 .filter(difference ->
@@ -155,8 +156,8 @@ final class ChangeGrouping {
                 .isPresent();
     }
 
-    /** Whether a transition differs in a result, in data or in the state of a page. */
-    private boolean concernsPages(Transition transition) {
+    /** Whether a transition differs in a call's result, in data or in the state of a page. */
+    private boolean hasMajorDifference(Transition transition) {
         return remainingDifferences(transition).stream()
                 .map(difference -> difference.observable().category())
                 .anyMatch(category ->

@@ -16,23 +16,29 @@ import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.linux.search.tester.TransitionJob;
 import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 
 /**
- * Runs transitions on the patched kernel and on its base after a search, to confirm and simplify their differences. A
- * transition is one call in one state.
+ * Runs calls again on a patched kernel and on its base, the kernel without the patch. A search has seen the kernels
+ * differ in these calls, and this class confirms the differences and simplifies their examples.
  *
- * @param corpus the states and transitions of the search
- * @param failures receives the failures that the patched kernel shows meanwhile
+ * <p>A {@link State} of memory is a <i>start state</i>, such as a folio that is shared and swapped out, followed by
+ * some calls. A {@link Move} is such a call, with its pages given relative to that folio. A {@link Transition} is one
+ * move, made in one state.
+ *
+ * @param corpus the states and transitions that the search has collected
+ * @param worker runs a move on both kernels, as it does during the search
+ * @param failures collects any failures that show during these runs
  */
 record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop stop, List<JobResult.Failed> failures) {
     Capabilities features() {
         return corpus.kernels().features();
     }
 
-    /** Makes one call on both kernels, and compares all that can be observed. */
+    /** Makes one move on both kernels, and compares everything that a process can observe. */
     JobResult compare(State state, Move move) {
-        // Release the runners' guests, so that the worker can use them.
+        // Release the runners' VMs, so that the worker can use them. A runner can still be used after close().
         patched.close();
         base.close();
         TransitionPlan plan = new TransitionPlan(state, List.of(move), TransitionChecks.COMPARE);
@@ -42,23 +48,23 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
     }
 
     /**
-     * Simplifies the start state of a transition. Resets each of its settings to the default in turn, and keeps the
-     * result if the observable still differs.
+     * Returns a transition with a simpler start state in which the named observable, such as a counter, still differs.
+     * Tries to reset each setting of the start state to its default, and keeps each reset that preserves the
+     * difference.
      */
     Transition simplify(Transition example, String observable) {
         Transition simplest = example;
-        for (Dimension.Value value : StartState.DEFAULT.values()) {
+        for (Dimension.Value defaultValue : StartState.DEFAULT.values()) {
             State from = simplest.from();
-            StartState start = corpus.validStartStates().nearestWith(from.start(), List.of(value));
-            if (start == null
-                    || start.nonDefaultValues().size()
-                            >= from.start().nonDefaultValues().size()) {
+            // Other settings may have to change too, since not all combinations are valid. Null if none is.
+            StartState candidate = corpus.validStartStates().nearestWith(from.start(), List.of(defaultValue));
+            if (candidate == null || !isSimpler(candidate, from.start())) {
                 continue;
             }
-            for (JobResult.TestedTransition tested :
-                    compare(new State(start, from.moves()), simplest.move()).transitions()) {
-                if (Change.findDifference(tested.transition().differences(), observable)
-                        .isPresent()) {
+            JobResult result = compare(new State(candidate, from.moves()), simplest.move());
+            for (JobResult.TestedTransition tested : result.transitions()) {
+                List<Difference> differences = tested.transition().differences();
+                if (Change.findDifference(differences, observable).isPresent()) {
                     simplest = tested.transition();
                 }
             }
@@ -66,10 +72,14 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
         return simplest;
     }
 
-    /** The differences of a transition that are no noise. */
+    private static boolean isSimpler(StartState candidate, StartState current) {
+        return candidate.nonDefaultValues().size() < current.nonDefaultValues().size();
+    }
+
+    /** The differences of a transition that remain when it runs with another timing and other page frames. */
     List<Difference> confirmedDifferences(Transition transition) {
-        Reruns reruns = new Reruns(
-                this, transition, transition.addressSpaceAfter(features()).comparisonProgram());
+        Program withObservingCalls = transition.addressSpaceAfter(features()).comparisonProgram();
+        Reruns reruns = new Reruns(this, transition, withObservingCalls);
         return transition.differences().stream().filter(reruns::confirms).toList();
     }
 }

@@ -16,33 +16,34 @@ import java.util.Set;
 
 /**
  * How a patched kernel behaves differently from its base, the kernel without the patch. A search has compared the two
- * in many transitions, each one call in one state. {@link #of} drops the differences that depend only on timing or page
- * frames, and groups the rest.
+ * kernels in many <i>transitions</i>. A transition is one call, made in one state of memory. {@link #of} drops the
+ * differences that depend only on timing or page frames, and groups the rest into {@link Change}s.
  *
  * @param noisyTransitions in how many transitions something differed only because of timing or page frames
  * @param failures the failures that showed while the differences were confirmed
  */
 public record Comparison(List<Change> changes, int noisyTransitions, List<JobResult.Failed> failures) {
-    /** The most transitions that are compared in full after the search. */
+    /** The most transitions that {@link #comparePending} compares. */
     private static final int LATE_COMPARISONS = 32;
 
-    /** A type of call, and the path through the patch's code that it has taken. */
+    /** A type of call, with a hash of the path that the call has taken through the patch's code. */
     private record CallOnPath(int path, CallType type) {}
 
     /**
-     * Confirms and groups what a search has seen. After a stop it confirms nothing more.
+     * Confirms and groups the differences that a search has seen. After an interrupt it confirms nothing more.
      *
+     * @param corpus the states and transitions that the search has collected
      * @throws GuestException if QEMU fails
      */
     public static Comparison of(Corpus corpus, Stop stop) {
         Vm.Image unpatched = corpus.kernels().base();
         if (unpatched == null) {
-            return new Comparison(List.of(), 0, List.of());
+            return new Comparison(/* changes= */ List.of(), /* noisyTransitions= */ 0, /* failures= */ List.of());
         }
         try (Runner patched = new Runner(corpus.kernels().tested());
                 Runner base = new Runner(unpatched)) {
-            Comparer comparer =
-                    new Comparer(corpus, patched, base, new Worker(corpus.kernels(), stop), stop, new ArrayList<>());
+            Worker worker = new Worker(corpus.kernels(), stop);
+            Comparer comparer = new Comparer(corpus, patched, base, worker, stop, /* failures= */ new ArrayList<>());
             comparePending(corpus, comparer);
             List<Transition> transitions = corpus.transitions();
             ChangeGrouping grouping = new ChangeGrouping(comparer, transitions);
@@ -51,21 +52,27 @@ public record Comparison(List<Change> changes, int noisyTransitions, List<JobRes
         }
     }
 
-    /** Whether the search has seen a page state differ in a transition, but has not compared everything else there. */
+    /**
+     * Whether a transition still needs a full comparison. The search often compares only the call's result and the
+     * states of the pages. If these differ, everything else that a process can see must be compared too.
+     */
     public static boolean needsComparison(Transition transition) {
+        // reach() tells which code the call has run, and whether its result or page states differ on the base.
+        // PASSED means that nothing has failed. After a full comparison, the result would be COMPARED instead.
         return transition.reach().differs() && transition.result() == Transition.Result.PASSED;
     }
 
     /**
-     * Makes up for full comparisons that the search has left out: one for each type of call on each path through the
-     * patch.
+     * Makes the full comparisons that the search has left out. To save time, it compares only the first transition for
+     * each type of call and each path through the patch.
      */
     private static void comparePending(Corpus corpus, Comparer comparer) {
         Set<CallOnPath> compared = new HashSet<>();
         for (Transition transition : corpus.transitions()) {
-            CallOnPath kind =
+            CallOnPath callOnPath =
                     new CallOnPath(transition.reach().path(), transition.move().type());
-            if (compared.size() < LATE_COMPARISONS && needsComparison(transition) && compared.add(kind)) {
+            if (compared.size() < LATE_COMPARISONS && needsComparison(transition) && !compared.contains(callOnPath)) {
+                compared.add(callOnPath);
                 corpus.add(comparer.compare(transition.from(), transition.move()));
             }
         }

@@ -20,20 +20,23 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Tells the real differences of one transition from {@link Noise}. A transition is one call in one state, in which a
- * search has seen the patched kernel differ from its base. This class runs the transition again on both kernels with
- * each of {@link Disturbance#FEW}. A disturbance adds a sleep and some allocations, which shift the timing and the page
- * frames. A difference is real only if it shows in all of those runs. The runs are cached, and serve all differences of
- * the transition.
+ * Checks whether a patch really causes the differences that a search has seen in one {@link Transition}: one call, made
+ * in one state of memory. The search has compared the patched kernel with the base, the kernel without the patch. But a
+ * difference may be mere {@link Noise}, since any patch shifts the timing and the page frames.
+ *
+ * <p>So this class runs the transition again on both kernels, with each of a few <i>disturbances</i>. A disturbance
+ * adds a sleep and some allocations, to shift the timing and the page frames on purpose. A difference is real only if
+ * it shows in all of those runs. The runs are cached, and serve all differences of the transition.
  */
 final class Reruns {
     private final Comparer comparer;
     private final Transition transition;
     private final Program program;
 
-    /** The calls that run before the program to keep khugepaged quiet; mostly none. */
+    /** The calls that run before the program to keep khugepaged quiet. Empty for most programs. */
     private final List<Call> prelude;
 
+    // The cached runs.
     private final Map<Disturbance, MeteredKernel.Observed> withPatch = new HashMap<>();
     private final Map<Disturbance, MeteredKernel.Observed> onBase = new HashMap<>();
 
@@ -46,11 +49,12 @@ final class Reruns {
     }
 
     /**
-     * Returns calls that keep khugepaged from disturbing a program with THPs.
+     * Returns calls that keep khugepaged from running during a program with THPs.
      *
      * <p>A process's first THP wakes khugepaged ({@code __khugepaged_enter}), whose scan then races with the following
-     * calls. So these calls use a THP beforehand. During the disturbance's sleep, khugepaged makes that scan, and then
-     * waits ten seconds for the next. A program that wants khugepaged to run gets no such calls.
+     * calls. The returned calls trigger that scan early, by mapping, touching and unmapping a THP. The scan is over by
+     * the end of the disturbance's sleep, and khugepaged then waits ten seconds for the next. A program that wants
+     * khugepaged to run gets no such calls.
      */
     private static List<Call> parkKhugepaged(Program program, int pmdOrder) {
         boolean racesWithKhugepaged = program.setup().get(Arg.ORDER) == pmdOrder
@@ -69,23 +73,25 @@ final class Reruns {
     private boolean isRealWith(Disturbance disturbance, Difference difference) {
         Noise.Decision<Disturbance> decision = Noise.decide(
                 Stream.of(disturbance),
-                tried -> sightingOnBase(difference, tried),
-                tried -> repeats(difference, tried),
-                /* repeats= */ 1,
+                /* onBase= */ tried -> sightingOnBase(difference, tried),
+                /* onPatched= */ tried -> repeats(difference, tried),
+                /* requiredRepeats= */ 1,
                 comparer.stop());
         return decision.isReal();
     }
 
     /**
-     * Whether the base, when disturbed, shows the patched kernel's value too. For a counter, equal values mean nothing.
+     * Whether the disturbed base has the value that the patched kernel had in the search. A counter never counts as
+     * such a match: the disturbance itself changes counters, so the values could be equal by accident.
      */
     private Noise.Sighting sightingOnBase(Difference difference, Disturbance disturbance) {
         MeteredKernel.Observed seen = runOnBase(disturbance);
         if (seen.outcome().failure() != null) {
             return Noise.Sighting.UNKNOWN;
         }
+        String valueWithPatch = difference.now();
         return Noise.Sighting.of(!isCounter(difference)
-                && seen.behaviour().value(difference.observable()).equals(difference.now()));
+                && seen.behaviour().value(difference.observable()).equals(valueWithPatch));
     }
 
     /** Whether the kernels still differ in the same way when both are disturbed. */
@@ -100,9 +106,10 @@ final class Reruns {
     }
 
     /**
-     * Whether a difference in a rerun confirms the original difference. A disturbance changes counters on both kernels.
-     * So a counter only needs to differ in the same direction, such as higher with the patch. Any other observable is
-     * confirmed unless the patched kernel now has the base's original value.
+     * Whether a difference in a rerun confirms the first difference. A disturbance changes counters on both kernels, so
+     * a counter only needs to differ in the same direction, such as higher with the patch. Any other difference is
+     * confirmed unless the patched kernel's value in the rerun ({@code now}) equals the base's first value
+     * ({@code was}).
      */
     static boolean differsAlike(Difference first, Difference again) {
         return isCounter(first)
@@ -114,7 +121,10 @@ final class Reruns {
         return difference.observable().category() == Observable.Category.COUNTER;
     }
 
-    /** The number of the transition's call in a rerun, from 1. The disturbance adds a sleep. */
+    /**
+     * The number of the transition's call in a rerun, counted from 1. A rerun begins with the prelude and one sleep.
+     * Then comes the transition's program, whose last call is the transition's call.
+     */
     private int callNumber() {
         return prelude.size() + 1 + transition.program().calls().size();
     }
@@ -123,7 +133,7 @@ final class Reruns {
         return onBase.computeIfAbsent(disturbance, key -> run(comparer.base(), disturbance));
     }
 
-    /** The cached run of the patched kernel with a disturbance. A failure in it is passed on for triage. */
+    /** The cached run of the patched kernel with a disturbance. If it fails, the failure is recorded for the report. */
     private MeteredKernel.Observed runOnPatched(Disturbance disturbance) {
         return withPatch.computeIfAbsent(disturbance, this::runOnPatchedAndReportFailure);
     }
@@ -132,12 +142,10 @@ final class Reruns {
         MeteredKernel.Observed seen = run(comparer.patched(), disturbance);
         Outcome outcome = seen.outcome();
         if (outcome.failure() != null) {
-            comparer.failures()
-                    .add(new JobResult.Failed(
-                            List.of(disturbance.earlier(program.setup())),
-                            outcome.program(),
-                            outcome.failures(),
-                            null));
+            List<Program> earlier = List.of(disturbance.earlier(program.setup()));
+            JobResult.Failed failed =
+                    new JobResult.Failed(earlier, outcome.program(), outcome.failures(), /* theirs= */ null);
+            comparer.failures().add(failed);
         }
         return seen;
     }
@@ -147,7 +155,8 @@ final class Reruns {
                 .followedBy(disturbance.delay(program).calls());
         // The program up to, but without, the transition's call.
         Program beforeCall = ProgramSlice.through(delayed, callNumber() - 1);
-        return new MeteredKernel(runner, unused -> {})
-                .observe(disturbance.earlier(program.setup()), beforeCall, delayed);
+        // The disturbance's allocations are a separate program, which runs first.
+        Program allocations = disturbance.earlier(program.setup());
+        return new MeteredKernel(runner, /* listener= */ unused -> {}).observe(allocations, beforeCall, delayed);
     }
 }

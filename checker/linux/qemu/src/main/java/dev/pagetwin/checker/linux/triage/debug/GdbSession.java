@@ -23,10 +23,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Runs programs in a VM that stops before one of their calls, so that the user can attach gdb to the kernel.
+ * Runs test programs in a VM that stops before a chosen call, so that the user can attach gdb to the kernel.
  *
- * @param recorder a recorder of the same kernel, for its symbols
- * @param commands what gdb does before it connects
+ * @param recorder is used only to look up the addresses of this kernel's functions
+ * @param commands the gdb commands to run before connecting
  */
 public record GdbSession(VmConfig config, Recorder recorder, List<String> commands, Stop stop) {
     /**
@@ -38,7 +38,8 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
     private static final long POLL_NANOS = 100_000_000;
 
     /**
-     * Returns when the last program has ended, gdb has killed the guest, or {@code stop} is requested.
+     * Runs the programs, one after the other. Returns when the last program has ended, gdb has killed the guest, or
+     * {@code stop} signals an interrupt.
      *
      * @param call the call of the last program to stop at, counted from 1
      * @param ready gets the script for {@code gdb -x} when the guest has stopped before that call
@@ -46,10 +47,12 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
      */
     public void run(List<Program> programs, int call, Consumer<Path> ready) {
         try {
-            // Only its owner can enter the directory. Whoever reaches the socket can also use QEMU's monitor.
+            // Whoever reaches gdb's socket can also use QEMU's monitor. So the socket goes into a temporary directory,
+            // which only its owner can enter.
             Path directory = Files.createTempDirectory("pagetwin-gdb-");
             try {
-                // QEMU can write beside its socket, and must not reach the script.
+                // QEMU may write to the socket's directory, but must not be able to change the script that gdb runs. So
+                // the socket gets a subdirectory of its own.
                 Path socket = Files.createDirectory(directory.resolve("qemu")).resolve("socket");
                 Path script = Files.write(directory.resolve("gdbinit"), script(socket));
                 run(config.withGdb(socket), programs, call, () -> ready.accept(script));
@@ -69,13 +72,14 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
             stopped.set(true);
             ready.run();
         });
+        // The reason for the error message, in case the run ends and the guest has never stopped for gdb.
         String whyNoStop = hooks.points().isEmpty() ? "found no " + ENTRY + " in kallsyms" : "the program ends earlier";
-        // Completes when the run is over, with the reason to give if the guest has never stopped.
+        // Completes when the run is over. Its value is that reason, or the message of an exception from the run.
         CompletableFuture<String> end = CompletableFuture.completedFuture(whyNoStop);
         try (Runner runner = new Runner(listening)) {
             boolean survivedEarlierPrograms = Recorder.runEarlierPrograms(runner, programs);
             if (survivedEarlierPrograms) {
-                end = start(runner.vm(), programs.get(programs.size() - 1), hooks)
+                end = startInOwnThread(runner.vm(), programs.get(programs.size() - 1), hooks)
                         .thenApply(trace -> whyNoStop)
                         .exceptionally(GdbSession::causeOf);
             }
@@ -95,10 +99,10 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
     }
 
     /**
-     * Runs a program in a thread of its own. On JDK 25 the common pool may have only one thread, which
-     * {@code Process.onExit()} needs.
+     * Starts a program in a new thread. The common ForkJoinPool is not used: on JDK 25 it may have only one thread, and
+     * {@code Process.onExit()} needs that thread.
      */
-    private static CompletableFuture<Trace> start(Vm vm, Program program, Hooks hooks) {
+    private static CompletableFuture<Trace> startInOwnThread(Vm vm, Program program, Hooks hooks) {
         return CompletableFuture.supplyAsync(() -> vm.run(program, hooks), work -> new Thread(work).start());
     }
 

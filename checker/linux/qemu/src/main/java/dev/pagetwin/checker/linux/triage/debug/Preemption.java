@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Where the first call of a race was preempted: its kernel stack at the moment when the second thread began its call.
+ * Where the first call of a race was preempted. In a race, one thread makes a call, and a second thread interrupts it
+ * with another call. This record holds the first thread's kernel stack at the moment when the second call began.
  *
  * @param call the first call of the race, counted from 1
  * @param frames that call's kernel stack, innermost first; never empty
@@ -19,16 +20,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Preemption(int call, List<Frame> frames) {
     /** The scheduler's functions, such as __schedule and arm64_preempt_schedule_irq. */
     private static final Pattern SCHEDULER = Pattern.compile("_*schedule|\\w*preempt_schedule\\w*");
-    // The positions in a stack from the plugin. The return addresses follow.
+
+    // pagetwin's QEMU plugin sends a stack as an array: the PC, the link register, and then the return addresses from
+    // the frame records, innermost first. These are the first three indices.
     private static final int PC = 0;
     private static final int LINK_REGISTER = 1;
+    private static final int FIRST_RETURN_ADDRESS = 2;
 
     /**
      * One function on the stack.
      *
-     * @param start the function's first instruction, numbered as by {@link Trace#instruction}
-     * @param instruction the instruction that it runs next
-     * @param isReturnAddress whether that is a return address
+     * @param start the function's first instruction. Addresses are given as instruction numbers, which count 4 bytes
+     *     each; see {@link Trace#instruction}.
+     * @param instruction the instruction that the function runs next
+     * @param isReturnAddress false if that instruction is the PC, and true if it is a return address
      */
     public record Frame(String function, int start, int instruction, boolean isReturnAddress) {
 
@@ -49,26 +54,36 @@ public record Preemption(int call, List<Frame> frames) {
         int[] stack = entry.stack();
         List<Frame> frames = new ArrayList<>();
         for (int i = 0; i < stack.length; i++) {
-            // A return address lies after its call, and so may be outside the calling function.
-            Map.Entry<Integer, String> function = functions.floorEntry(i == PC ? stack[i] : stack[i] - 1);
-            if (function == null || (i == LINK_REGISTER && !linkNamesCaller(stack, functions))) {
+            if (i == LINK_REGISTER && !linkAddsCaller(stack, functions)) {
+                continue;
+            }
+            // A return address lies after the call instruction, which may be the last of its function. So look up the
+            // instruction before it.
+            boolean isReturnAddress = i != PC;
+            Map.Entry<Integer, String> function = functions.floorEntry(isReturnAddress ? stack[i] - 1 : stack[i]);
+            if (function == null) {
                 continue;
             }
             if (SCHEDULER.matcher(function.getValue()).matches()) {
-                // The frames so far are inner ones, and so belong to the scheduler too.
+                // The scheduler has called the functions that were collected so far, so drop them too.
                 frames.clear();
             } else {
-                frames.add(new Frame(function.getValue(), function.getKey(), stack[i], /* isReturnAddress= */ i != PC));
+                frames.add(new Frame(function.getValue(), function.getKey(), stack[i], isReturnAddress));
             }
         }
         return frames.isEmpty() ? null : new Preemption(entry.call(), frames);
     }
 
-    /** Whether the link register adds a caller to the stack. It does so only in a function that has no frame record. */
-    private static boolean linkNamesCaller(int[] stack, NavigableMap<Integer, String> functions) {
+    /**
+     * Whether the link register names a caller that the stack would otherwise lack. That is so only if the running
+     * function has not saved the register in a frame record.
+     */
+    private static boolean linkAddsCaller(int[] stack, NavigableMap<Integer, String> functions) {
         int link = stack[LINK_REGISTER];
-        boolean inFrameRecord = stack.length > LINK_REGISTER + 1 && stack[LINK_REGISTER + 1] == link;
-        return !inFrameRecord && !Objects.equals(functions.floorKey(link), functions.floorKey(stack[PC]));
+        boolean isInFrameRecord = stack.length > FIRST_RETURN_ADDRESS && stack[FIRST_RETURN_ADDRESS] == link;
+        // If the running function has made a call of its own, the register is left over from that call.
+        boolean isInRunningFunction = Objects.equals(functions.floorKey(link), functions.floorKey(stack[PC]));
+        return !isInFrameRecord && !isInRunningFunction;
     }
 
     /** A heading, and a line for each frame. */

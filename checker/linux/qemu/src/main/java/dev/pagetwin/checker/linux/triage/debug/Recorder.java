@@ -17,12 +17,12 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs programs to see what the kernel does in them: which functions it enters, what it logs, and where a race is
- * preempted. It judges nothing. It works through {@link Hooks}: our QEMU plugin acts at the entries of chosen kernel
- * functions, which the guest cannot notice.
+ * Runs test programs to see what the kernel does in them: which functions it enters, what it logs, and where a race is
+ * preempted. It does not check for failures. It works through {@link Hooks}: our QEMU plugin acts at the entries of
+ * chosen kernel functions, which the guest cannot notice.
  *
- * <p>Each run starts from the initial state. Of a list of programs, only the last is recorded. The constructor and each
- * method that takes programs may throw {@link GuestException} and {@link Runner.Crash}.
+ * <p>The methods take a list of programs, and run them in order on a freshly booted kernel. Only the last program is
+ * recorded. These methods and the constructor may throw {@link GuestException} and {@link Runner.Crash}.
  */
 public final class Recorder {
     /**
@@ -39,6 +39,7 @@ public final class Recorder {
             "prb_final_commit",
             Hooks.Kind.COMMIT);
 
+    /** The functions at which the plugin takes the stack of an interrupted call, for {@link #preemption}. */
     private static final Map<String, Hooks.Kind> INTERRUPT_HANDLERS =
             Map.of("el1h_64_irq_handler", Hooks.Kind.INTERRUPT, "el0t_64_irq_handler", Hooks.Kind.INTERRUPT);
 
@@ -71,14 +72,19 @@ public final class Recorder {
         return points;
     }
 
-    /** The functions that the last program runs after its setup, each as its first instruction. */
+    /**
+     * The functions that the last program runs, each as its first instruction. This leaves out the program's setup,
+     * which applies its settings before the first call.
+     */
     public Set<Integer> functionsRunBy(List<Program> programs) {
         Program last = last(programs);
         BitSet executed = new BitSet();
-        // Pause after the setup, which is call 0, so that the second run collects only the coverage of the calls.
-        if (runEarlierPrograms(runner, programs)
-                && runner.vm().runTo(last, 0, /* profile= */ false).end() == Trace.End.PAUSED) {
-            runner.vm().run(last, /* profile= */ false).addCoverageTo(executed);
+        if (runEarlierPrograms(runner, programs)) {
+            // Pause after the setup. Then run() continues from there, and its coverage has only the calls.
+            Trace setup = runner.vm().runTo(last, /* calls= */ 0, /* profile= */ false);
+            if (setup.end() == Trace.End.PAUSED) {
+                runner.vm().run(last, /* profile= */ false).addCoverageTo(executed);
+            }
         }
         return functionByStart.keySet().stream().filter(executed::get).collect(Collectors.toSet());
     }
@@ -106,7 +112,7 @@ public final class Recorder {
             return null;
         }
         List<Hooks.InterruptedStack> entries = runner.vm()
-                .run(last(programs), new Hooks(handlers, call, () -> {}))
+                .run(last(programs), new Hooks(handlers, call, /* onWaitForGdb= */ () -> {}))
                 .interruptedStacks();
         return entries.isEmpty() ? null : Preemption.of(entries.get(0), functionByStart);
     }

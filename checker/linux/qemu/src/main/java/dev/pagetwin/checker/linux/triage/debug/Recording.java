@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The messages that the kernel has logged during a program, each with the call that printed it. Made by
- * {@link Recorder}.
+ * The messages that the kernel has logged during a test program, each with the call that printed it. Calls count from
+ * 1. Call 0 is the setup, which applies the program's settings. A {@link Recorder} makes the recording.
  */
 public record Recording(Program program, List<Hooks.Logged> log) {
     private static final int LOG_LINES_PER_CALL = 1_000;
@@ -28,7 +28,7 @@ public record Recording(Program program, List<Hooks.Logged> log) {
         return Math.max(1, call);
     }
 
-    /** Returns this log up to the first line of the failure's report. The failure prints the whole report itself. */
+    /** Returns this log up to the first line of the kernel's report of a failure. The failure's text has the rest. */
     public Recording upTo(Failure failure) {
         return new Recording(
                 program, log.stream().limit(indexInLog(failure) + 1).toList());
@@ -57,8 +57,8 @@ public record Recording(Program program, List<Hooks.Logged> log) {
     }
 
     /**
-     * Formats the logs of a test that has several outcomes, given one recording for each. Messages that all recordings
-     * have come first, and are shown once. The rest follow by outcome.
+     * Formats the logs of a test whose runs have had different outcomes, as a race may. There is one recording for each
+     * outcome. Messages that all recordings have come first, and are shown once. The rest follow by outcome.
      */
     public static List<String> messagesOf(List<Recording> outcomes) {
         List<List<String>> logs = outcomes.stream().map(Recording::messages).toList();

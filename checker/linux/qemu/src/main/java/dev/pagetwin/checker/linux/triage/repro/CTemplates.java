@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The C fragments from which a {@link ShortReproducer} is put together. They are in two resources, each of which begins
- * with a description of its format:
+ * The C fragments for a {@link ShortReproducer}, a small generated C program that reproduces a failure. They are in two
+ * resources, each of which begins with a description of its format:
  *
  * <ul>
  *   <li>{@code calls.txt} has the C expression for each call, in rows such as {@code ldg => load_tag({at})}.
@@ -33,6 +33,7 @@ final class CTemplates {
             .map(Row::parse)
             .toList();
 
+    /** The blocks of helpers.txt. The text before the first heading describes the format, and is skipped. */
     private static final List<Helper> HELPERS = Stream.of(
                     Resource.text(CTemplates.class, "helpers.txt").split("\n== "))
             .skip(1)
@@ -42,15 +43,17 @@ final class CTemplates {
     /**
      * A line of calls.txt.
      *
-     * @param calls the names of the calls that it is for, or {@code *}
-     * @param condition an argument that must be given, or ARGUMENT=VALUE, or empty
+     * @param calls the names of the calls that the row is for, or {@code *} for all
+     * @param condition limits the row to some of these calls: {@code sealed} means that this argument does not have its
+     *     default value, and {@code file=text} that it has this value. Empty if there is no condition.
      */
     private record Row(List<String> calls, String condition, String code) {
         static Row parse(String line) {
             // The format is "CALL,CALL CONDITION => CODE", where the condition is optional.
             String[] sides = line.split(" +=> ?", 2);
-            String[] key = sides[0].split(" ");
-            return new Row(List.of(key[0].split(",")), key.length > 1 ? key[1] : "", sides[1]);
+            String[] callsAndCondition = sides[0].split(" ");
+            String condition = callsAndCondition.length > 1 ? callsAndCondition[1] : "";
+            return new Row(List.of(callsAndCondition[0].split(",")), condition, /* code= */ sides[1]);
         }
 
         boolean fits(Call call) {
@@ -69,20 +72,21 @@ final class CTemplates {
     /**
      * A block of helpers.txt.
      *
-     * @param namePattern a pattern for the identifiers that make a program need this code
+     * @param namePattern matches the identifiers that make a program need this code, such as {@code open|fcntl}
      * @param condition the placeholder after "if" or "unless" in the heading; empty if the block has no condition
      * @param whenSet true for "if", where the placeholder must be 1; false for "unless", where it must be 0
      */
     private record Helper(String namePattern, String condition, boolean whenSet, String code) {
         static Helper parse(String block) {
-            // The first line is the heading: "NAME NAME", optionally followed by "if FLAG" or "unless FLAG".
-            String[] parts = block.split("\n", 2);
-            String[] heading = parts[0].split(" (if|unless) ");
+            // The heading is a list of names, optionally followed by "if PLACEHOLDER" or "unless PLACEHOLDER".
+            String[] headingAndCode = block.split("\n", 2);
+            String heading = headingAndCode[0];
+            String[] namesAndCondition = heading.split(" (if|unless) ");
             return new Helper(
-                    heading[0].replace(' ', '|'),
-                    heading.length > 1 ? heading[1] : "",
-                    parts[0].contains(" if "),
-                    parts[1]);
+                    /* namePattern= */ namesAndCondition[0].replace(' ', '|'),
+                    /* condition= */ namesAndCondition.length > 1 ? namesAndCondition[1] : "",
+                    /* whenSet= */ heading.contains(" if "),
+                    /* code= */ headingAndCode[1]);
         }
 
         boolean applies(Map<String, Object> values) {
@@ -104,10 +108,11 @@ final class CTemplates {
     static List<String> templatesFor(Call call) throws NoShortReproducer {
         List<String> rows =
                 ROWS.stream().filter(row -> row.fits(call)).map(Row::code).toList();
-        // A row that starts with "!" has no C, and says what the call would need.
+        // If a short reproducer cannot make a call, the row has "!" and the reason in place of C, as in "! a race".
         if (!rows.isEmpty() && rows.get(0).startsWith("!")) {
+            String reasonWithLeadingSpace = rows.get(0).substring(1);
             throw new NoShortReproducer("it needs"
-                    + fill(rows.get(0).substring(1), Map.of("call", call.type().text())));
+                    + fill(reasonWithLeadingSpace, Map.of("call", call.type().text())));
         }
         return rows;
     }
@@ -120,6 +125,7 @@ final class CTemplates {
         List<String> needed = new ArrayList<>();
         for (int i = HELPERS.size() - 1; i >= 0; i--) {
             Helper helper = HELPERS.get(i);
+            // The list's toString() is good enough here, since the text is only searched for identifiers.
             String codeAndChosenHelpers = code + needed;
             if (helper.applies(values) && usesIdentifier(codeAndChosenHelpers, helper.namePattern())) {
                 needed.add(0, fill(helper.code(), values) + "\n");
@@ -130,7 +136,7 @@ final class CTemplates {
 
     /** Whether code has an identifier that matches a pattern, outside its strings and comments. */
     static boolean usesIdentifier(String code, String names) {
-        // Lines that start with "-- " are prose for the first comment.
+        // A helper's lines that start with "-- " are not C. They go into the comment at the top of the reproducer.
         String withoutNotes = code.replaceAll("(?m)^-- .*", "");
         return Pattern.compile("\\b(" + names + ")\\b")
                 .matcher(Lexer.blank(withoutNotes, Lexer.Kind.COMMENT, Lexer.Kind.LITERAL))
@@ -146,8 +152,9 @@ final class CTemplates {
     }
 
     /**
-     * Returns the value of a placeholder. With alternatives, as in {@code {mte:a;b}}, the value is an index into them:
-     * 0 gives the first. A value that is too large gives the last.
+     * Returns the text for a placeholder. For {@code {len}}, that is the value of "len". With alternatives, as in
+     * {@code {mte:a;b}}, the value of "mte" is an index: 0 gives "a", and 1 gives "b". An index that is too large gives
+     * the last alternative.
      */
     private static String expand(String placeholder, Map<String, Object> values) {
         String[] parts = placeholder.substring(1, placeholder.length() - 1).split("[:;]", -1);

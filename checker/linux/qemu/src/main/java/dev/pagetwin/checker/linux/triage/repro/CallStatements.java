@@ -7,8 +7,9 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.Set;
 
 /**
- * Writes the C statements for one call of a {@link ShortReproducer}, from the call's template in {@link CTemplates}.
- * The statements use these helpers of {@code helpers.txt}:
+ * Writes the C statements for one call of a test program, from the call's template in {@link CTemplates}. The
+ * statements go into a {@link ShortReproducer}, a small C program that reproduces a failure. They use these helpers of
+ * {@code helpers.txt}:
  *
  * <ul>
  *   <li>{@code CHECK(call)} reports SKIP if the call fails, and {@code ERROR_OF(call)} gives its errno.
@@ -20,8 +21,12 @@ final class CallStatements {
     private static final Set<CallType> INSTRUCTIONS =
             Set.of(CallType.READ, CallType.LOAD, CallType.LDG, CallType.CHECKED_LOAD, CallType.STORE, CallType.STG);
 
+    /** The counterexample: the failure, its program, and the settings of the kernel. */
     private final KernelCex cex;
+
+    /** The body of the reproducer's {@code main()}, to which the statements are added. */
     private final CStatements body;
+
     private final SettingStatements settings;
 
     CallStatements(KernelCex cex, CStatements body, SettingStatements settings) {
@@ -38,6 +43,7 @@ final class CallStatements {
     void add(Call call, boolean mustSucceed) throws NoShortReproducer {
         String code = expression(call);
         if (call.type() == CallType.THP) {
+            // This call only changes the kernel's settings for transparent huge pages.
             settings.addThpSettings(call);
         } else if (isInstruction(call)) {
             addInstructionInLoops(call, code);
@@ -64,12 +70,14 @@ final class CallStatements {
     }
 
     /**
-     * Adds a call in which one allocation is made to fail. If later calls rely on its effect, it is repeated after an
-     * error, as in the recorded run.
+     * Adds a call in which one allocation is made to fail. The C variable {@code nth} says which allocation. If the
+     * call then returns an error and later calls need its effect, the call is made again without the injected failure.
+     * pagetwin has done the same in the run that found the failure.
      */
     void addWithInjectedFailure(Call call) throws NoShortReproducer {
         boolean isSyscallWithEffect = !isInstruction(call) && !call.type().isInvisibleToProcess();
-        // In a program with unchecked=yes any call may fail, and later calls depend only on the success of a fork.
+        // Normally, later calls rely on every earlier call. But a program with unchecked=yes lets any call fail. There,
+        // later calls rely only on a fork, which creates their process.
         boolean mayAnyCallFail = cex.finding().program().setup().has(Arg.UNCHECKED);
         boolean isReliedOn = !mayAnyCallFail || call.type() == CallType.FORK;
         body.add("fail_nth(nth);");

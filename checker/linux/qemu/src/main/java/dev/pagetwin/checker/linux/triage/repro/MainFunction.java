@@ -14,14 +14,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes the body of {@code main()} for a {@link ShortReproducer}. The body has three parts:
+ * Writes the body of {@code main()} for a {@link ShortReproducer}, a small C program that repeats a recorded failure of
+ * a test program. The body has three parts:
  *
  * <ol>
- *   <li>the settings, from {@link SettingStatements};
+ *   <li>the kernel settings, from {@link SettingStatements};
  *   <li>the calls, from {@link CallStatements};
- *   <li>the failing call with a check of its result, from {@link WrongValueCheck}. A crash or a leak has no value to
- *       check. All calls then run in a child, and the code of {@link ParentCheck} gives the result.
+ *   <li>the failing call with a check of the value that it observes, from {@link WrongValueCheck}.
  * </ol>
+ *
+ * <p>A crash or a leak has no value to check, so part 3 is missing. All calls then run in a child process, and its
+ * parent looks for the crash or the leak afterwards. {@link ParentCheck} writes the parent's code.
  *
  * <p>If the program forks, all its processes run the same code, and each enters only its own blocks. The helper
  * {@code turn()} of {@code helpers.txt} makes them enter the blocks in the recorded order:
@@ -37,9 +40,7 @@ import java.util.List;
  * </pre>
  */
 final class MainFunction {
-    /**
-     * The reproducer tries each value of fail-nth up to twice the recorded value plus this margin.
-     */
+    /** The margin in the number of allocations that {@link #injectionLoop} makes fail. */
     private static final int SPARE_ALLOCATIONS = 8;
 
     /** The counterexample: the failure, its program, and the settings of the kernel. */
@@ -79,8 +80,10 @@ final class MainFunction {
         settings.addInitialSettings();
         boolean checksFault = wrongValue != null && wrongValue.kind() == Kind.WRONG_FAULT;
         if (checksFault || seen.stream().anyMatch(MainFunction::hasFaulted)) {
+            // This helper catches SIGSEGV and SIGBUS, and skips the faulting instruction.
             body.add("catch_faults();");
         }
+        // An exit also needs a second process: the supervisor, which outlives the exiting process.
         boolean hasSeveralProcesses =
                 calls.stream().anyMatch(call -> call.type() == CallType.FORK || call.type() == CallType.EXIT);
         if (hasSeveralProcesses) {
@@ -147,8 +150,8 @@ final class MainFunction {
     }
 
     /**
-     * Ends the process that has made the last call, and with it the others. The code of {@link ParentCheck} reports the
-     * result.
+     * Adds the return from {@code main()} for a failure without a wrong value. When the process that has made the last
+     * call returns, the other processes are ended too. The code from {@link ParentCheck} then reports the result.
      */
     private void addExit(boolean hasSeveralProcesses) {
         if (hasSeveralProcesses) {
@@ -161,12 +164,13 @@ final class MainFunction {
     }
 
     /**
-     * Returns the statements that fork one child for each value of fail-nth, the argument that makes the n-th
-     * allocation of a call fail. Only the children go on to make the calls. Empty if no call has that argument.
+     * Returns the statements that repeat the test with each allocation of a call failing in turn. Empty unless a call
+     * has the argument fail-nth, which makes its n-th allocation fail.
      *
-     * <p>The recorded value cannot be used as it is. The reproducer has other VMAs than the recorded run, so the same
-     * call makes a different number of allocations. The recorded value only determines how many values are tried. Each
-     * child has its value in the C variable {@code nth}.
+     * <p>The recorded value of fail-nth cannot be used as it is. The reproducer has other VMAs than the recorded run,
+     * so the same call makes a different number of allocations. So the reproducer tries each value from 1 to a little
+     * over twice the recorded value. It forks one child for each value, and only the children go on to make the calls.
+     * A child has its value in the C variable {@code nth}.
      *
      * @throws NoShortReproducer if several calls have an injected failure
      */
@@ -180,7 +184,8 @@ final class MainFunction {
             throw new NoShortReproducer("it needs injected failures in several calls");
         }
         int lastFailNth = 2 * injected.get(0).get(Arg.FAIL_NTH) + SPARE_ALLOCATIONS;
-        // If all children have passed, the test passes. But for a crash or a leak, the code of ParentCheck decides.
+        // with_each_failure() returns 1 in each child, and 0 in the parent once all children have passed. The parent
+        // then reports a pass with report(1). For a crash or a leak, it leaves the report to the code from ParentCheck.
         boolean hasParentCheck = cex.finding().failure().mismatch() == null;
         String afterAllChildren = hasParentCheck ? "\treturn 0;" : "\treturn report(1);";
         return List.of("if (!with_each_failure(" + lastFailNth + "))", afterAllChildren);

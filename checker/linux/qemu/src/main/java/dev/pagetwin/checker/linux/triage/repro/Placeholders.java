@@ -11,21 +11,23 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Computes the values that {@link CTemplates#fill} puts into the templates for one call. A placeholder is a name in
- * braces, such as <code>{len}</code>. Each argument of a call has a placeholder, and this class adds those that are
- * derived from the arguments.
+ * Computes the values of the placeholders in the C templates for one call of a test program. {@link CTemplates#fill}
+ * inserts these values, to generate a C program that reproduces a failure.
  *
- * <p>An access to several pages or granules (the 16 bytes that share a tag) stands in C loops. In these loops, the
- * variable {@code i} counts pages and {@code g} granules.
+ * <p>A placeholder is a name in braces, such as <code>{len}</code>. Each argument of a call has a placeholder, and this
+ * class adds some that are derived from the arguments. A value may itself contain placeholders.
+ *
+ * <p>An access to several pages or granules (the 16 bytes that share a tag) is generated inside C loops. In these
+ * loops, the variable {@code i} counts pages and {@code g} granules.
  */
 final class Placeholders {
-    /** Matches the names of the calls whose range the ABI allows to be given as a tagged pointer. */
+    /** Matches the names of the calls for which the kernel's ABI accepts a tagged pointer as the address. */
     private static final String TAKES_TAGGED_POINTER =
             "madvise.*|collapse|ksm|m(un)?lock|munmap|mprotect|mremap|migrate|inspect|vmsplice";
 
     /**
-     * A program numbers the granules of a page of this size. In a larger page, the macro {@code GRANULE} of helpers.txt
-     * spreads those granules over the whole page.
+     * A test program always uses 256 granules of a page, as many as a page of this size has. In a larger page, the C
+     * macro {@code GRANULE} spreads these 256 granules evenly over the page.
      */
     private static final int SMALLEST_PAGE_SIZE = 4096;
 
@@ -54,15 +56,15 @@ final class Placeholders {
 
     private void putArguments() {
         for (Arg arg : Arg.values()) {
-            // An argument that the call does not take comes from the setup.
+            // An argument that the call does not take comes from the setup, which holds the program's settings.
             Call source = call.type().takes(arg) ? call : program.setup();
             values.put(arg.text(), source.get(arg));
         }
     }
 
     private void putAddressesAndStoredValue() {
-        // PAGE(n) is the address of page n. A loop starts at the call's first page, as in PAGE(3 + i). The template
-        // leaves out the first summand if it is 0.
+        // PAGE(n) is the address of page n. "{va:;{va} + }" has two alternatives, separated by ";": nothing if va is 0,
+        // and else "{va} + ". So this gives PAGE(i) for va=0, and PAGE(3 + i) for va=3.
         String pageInLoop = "PAGE({va:;{va} + }i)";
         boolean coversSeveralPages = call.has(Arg.LEN);
         boolean coversSeveralGranules = call.has(Arg.GRANULES);
@@ -82,12 +84,15 @@ final class Placeholders {
     }
 
     /**
-     * The tag in the pointer to a call's range, or 0. With {@code setup tagged=yes}, each call that the ABI allows to
-     * take a tagged pointer gets tag 1, unless it has its own.
+     * The tag in the pointer to a call's range, or 0. This is the call's own tag if it has one. Otherwise it is 1 if
+     * the program has the setting {@code tagged=yes}, and the call accepts a tagged pointer.
      */
     private int rangeTag() {
+        if (call.has(Arg.VA_TAG)) {
+            return call.get(Arg.VA_TAG);
+        }
         boolean takesTag = call.type().text().matches(TAKES_TAGGED_POINTER);
-        return program.uses(Arg.TAGGED) && takesTag && !call.has(Arg.VA_TAG) ? 1 : call.get(Arg.VA_TAG);
+        return program.uses(Arg.TAGGED) && takesTag ? 1 : 0;
     }
 
     /** Wraps the C expression for an address so that the pointer carries a tag, unless the tag is 0. */
@@ -95,7 +100,10 @@ final class Placeholders {
         return tag == 0 ? address : "TAGGED(" + address + ", " + tag + ")";
     }
 
-    /** Returns the expression for the data or tag that a call stores, which may vary by page and by granule. */
+    /**
+     * Returns the C expression for the data or tag that a call stores, which may vary by page and by granule. For
+     * example, tag 3 that varies in both ways gives {@code (3 + i + g + g / 16) % 16}.
+     */
     private String storedValue(String granule) {
         boolean storesTags = call.type().takes(Arg.TAG);
         List<String> terms = new ArrayList<>(List.of(storesTags ? "{tag}" : "{data}"));
@@ -111,7 +119,7 @@ final class Placeholders {
         if (terms.size() == 1) {
             return terms.get(0);
         }
-        // Data must stay below TORN (255), the value by which the checker represents a garbled granule.
+        // Data must stay below 255 (TORN), which pagetwin reserves to mean a granule with mixed bytes.
         int modulus = storesTags ? Content.TAGS : Content.TORN;
         return "(" + String.join(" + ", terms) + ") % " + modulus;
     }
@@ -121,8 +129,8 @@ final class Placeholders {
         // The size in bytes of what the program calls a page. Arg.HUGETLB is the order of a hugetlb page, or else 0.
         long unit = (long) cex.pageSize() << program.setup().get(Arg.HUGETLB);
         List<String> processNames = Arg.MM.words();
-        // For each page of the program, the hugetlb pool needs one page in the file and two in each process: a private
-        // copy and a hugetlb reservation.
+        // For each page of the program, the hugetlb pool needs two pages for each process (a private copy and a
+        // reservation), and one page for the mapped file.
         int poolPages = (2 * processNames.size() + 1) * program.setup().get(Arg.PAGES);
 
         values.put("name", cex.finding().failure().title().replaceAll(UNSAFE_IN_NAME, "_"));

@@ -27,10 +27,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Makes the C reproducer for a failure that a patch series causes. The first choice is a {@link ShortReproducer}, an
- * ordinary program. That program is compiled, and must fail on the patched kernel and pass on the base, the kernel
- * without the series. Otherwise the result is the
- * long {@link CReproducer}, which runs as init of a VM. Nothing that goes wrong here changes a verdict.
+ * Makes a C program that reproduces a failure which a kernel patch causes. There are two kinds:
+ *
+ * <ul>
+ *   <li>A {@link ShortReproducer} is an ordinary program, and is the first choice. It is compiled and run, and is used
+ *       only if it fails on the patched kernel and passes on the base, the kernel without the patch.
+ *   <li>Otherwise the result is the long {@link CReproducer}, which runs as init of a VM.
+ * </ul>
+ *
+ * <p>An error in this class never changes whether the patch is blamed for the failure.
  *
  * <p>A reproducer prints its result in KTAP format, as a line that starts with {@code ok 1} or {@code not ok 1}.
  *
@@ -60,7 +65,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     /**
      * The short program if it fails on the patched kernel and passes on the base, or else the long reproducer.
      *
-     * @param base has the kernel without the series
+     * @param base runs the kernel without the patch
      */
     public Reproducer of(KernelCex cex, Runner patched, Runner base) {
         try {
@@ -68,8 +73,8 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         } catch (NoShortReproducer e) {
             return longReproducer(cex, "There is no short one: ", e);
         } catch (BadInput | Unsupported | SetupException | GuestException | Runner.Crash e) {
-            // The guests may be broken, and the next failure needs both. Closing the runners makes them boot new
-            // guests.
+            // The guests may be broken now, but are still needed for the next failure's reproducer. After close(), a
+            // runner boots a new guest when it is next used.
             patched.close();
             base.close();
             return longReproducer(cex, "A short one could not be tried: ", e);
@@ -146,7 +151,10 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         return new NoShortReproducer("an ordinary program " + outcome + " " + where);
     }
 
-    /** Returns a program that only selects the swap device. The reproducer has to make every other setting itself. */
+    /**
+     * Returns a test program without calls, which only selects the swap device of {@code setup}, the settings of the
+     * failing program. The reproducer has to make every other setting itself.
+     */
     private static Program programThatSelectsSwap(Call setup) {
         return new Program(Call.of(CallType.SETUP).with(Arg.SWAP, setup.get(Arg.SWAP)), List.of());
     }
@@ -178,7 +186,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     /** Runs the guest's program until it ends or has used up its slices, and returns its output. */
     private String execute(Vm vm) {
         // Each request to the VM runs one slice.
-        Trace slice = vm.execute(0);
+        Trace slice = vm.execute(/* delay= */ 0);
         StringBuilder output = new StringBuilder(slice.text());
         for (int i = 0; i < MAX_SLICES && isRunning(slice) && !stop.shouldStop(); i++) {
             slice = vm.proceed();
