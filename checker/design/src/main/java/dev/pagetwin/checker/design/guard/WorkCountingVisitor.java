@@ -24,11 +24,14 @@ final class WorkCountingVisitor extends MethodVisitor {
     /** The labels before the current instruction. A jump to one of them goes backward. */
     private final Set<Label> visitedLabels = new HashSet<>();
 
+    /** The labels at which catch blocks start. */
     private final Set<Label> catchBlocks = new HashSet<>();
+
+    /** Whether a catch block has just started, and still needs its call of {@code beforeCatch}. */
     private boolean atCatchBlock;
 
-    WorkCountingVisitor(MethodVisitor to) {
-        super(Opcodes.ASM9, to);
+    WorkCountingVisitor(MethodVisitor next) {
+        super(Opcodes.ASM9, next);
     }
 
     private void emitStaticCall(Class<?> owner, String name, String descriptor) {
@@ -56,14 +59,15 @@ final class WorkCountingVisitor extends MethodVisitor {
     }
 
     /**
-     * Inserts the call of {@code beforeCatch}. It goes here, since a catch block's code starts after its stack map
-     * frame.
+     * Inserts the call of {@code beforeCatch}. ASM visits a catch block's label, then its stack map frame, and then its
+     * code. So the call must be inserted here, and not in {@link #visitLabel}.
      */
     @Override
     public void visitFrame(int type, int localCount, Object[] locals, int stackCount, Object[] stack) {
         super.visitFrame(type, localCount, locals, stackCount, stack);
         if (atCatchBlock) {
             atCatchBlock = false;
+            // Pass a copy of the caught exception's reference, which is on top of the stack.
             super.visitInsn(Opcodes.DUP);
             emitStaticCall(CallGuards.class, "beforeCatch", "(Ljava/lang/Throwable;)V");
         }

@@ -19,31 +19,40 @@ import java.util.concurrent.locks.AbstractOwnableSynchronizer;
  * {@code buckets[3].lock}.
  *
  * <p>The paths serve two purposes. They name a lock in a message. They also let an exhaustive search save and load the
- * lock orders seen so far. As in lockdep, a lock order records that one lock was taken while other locks were held.
- * Loading a state replaces all lock objects by copies, but their paths stay the same.
+ * lock orders seen so far. As in lockdep, a lock order records that one lock was taken while other locks were held. A
+ * saved order cannot refer to the lock objects, since loading a state replaces them by copies. So it refers to their
+ * paths, which stay the same.
+ *
+ * <p>A lock is represented by a {@link Key}: an object, and a flag that tells whether the object's monitor
+ * ({@code synchronized}) is meant, or the object itself as a {@code Lock}.
  */
 final class DesignLocks {
     private static final int HASH_MULTIPLIER = 1_000_003;
 
-    /** {@link LockOrderWords} has room for ids of 62 bits. */
+    /** Cuts a hash down to the 62 bits that a saved state has for a lock's id. */
     private static final long ID_MASK = Long.MAX_VALUE >> 1;
 
-    /** A saved lock order has no source lines. So a message says that its locks were taken "at" this place. */
+    /**
+     * A message says at which source line each lock was taken. A saved lock order has no source lines, so this text is
+     * printed instead.
+     */
     private static final String PLACE_OF_LOADED_LOCKS = "an earlier step";
 
     private final Object design;
     private final List<Class<?>> classes;
+
+    /** Watches the design take and release locks, and records the lock orders in its {@code rules()}. */
     private final JavaLocks locks;
 
     /** Maps each read-write lock, read lock and write lock to its synchronizer. A cache for {@link #wholeLock}. */
     private final Map<Object, Object> synchronizerByLock = new IdentityHashMap<>();
 
-    /** @param classes the user's classes, whose constants can be locks too */
+    /** @param classes the user's classes. Their static fields and their {@code Class} objects can be locks too */
     @SuppressWarnings("nullness:methodref.receiver.bound") // see the comment below
     DesignLocks(Object design, List<Class<?>> classes) {
         this.design = design;
         this.classes = classes;
-        // JavaLocks only stores the two method references. It calls them during steps, when this object is complete.
+        // JavaLocks only stores the two method references. It does not call them until this constructor has returned.
         this.locks = new JavaLocks(this::describe, this::wholeLock);
     }
 
@@ -53,9 +62,9 @@ final class DesignLocks {
 
     /**
      * Returns the object that identifies a lock. For most locks that is the lock itself. But a read-write lock, its
-     * {@code readLock()} and its {@code writeLock()} are three objects that must count as one lock. All three refer to
-     * the same <em>synchronizer</em>, the JDK's internal object that holds the lock's state, so that is returned. It
-     * has no getter, and is found among the objects that serialising the lock visits.
+     * {@code readLock()} and its {@code writeLock()} are three objects that must count as one lock. For these, the
+     * result is their common <em>synchronizer</em>, the JDK's internal object that holds the lock's state. The JDK has
+     * no getter for the synchronizer. So this method serialises the lock, and looks at each object that is written.
      */
     private Object wholeLock(Object lock) {
         if (!ReadWriteLockSerializer.covers(lock.getClass())) {
@@ -76,7 +85,7 @@ final class DesignLocks {
         return path == null ? "a lock of type " + lock.object().getClass().getSimpleName() : path;
     }
 
-    /** The path of each object that the design refers to, as a lock and as a monitor. */
+    /** Finds the path of every possible lock. Each object that the design refers to may be a lock and a monitor. */
     private Map<Key, String> findLockPaths() {
         Map<Key, String> paths = new HashMap<>();
         addPath(paths, "this", design);
@@ -97,26 +106,27 @@ final class DesignLocks {
     }
 
     /**
-     * Appends the lock orders to the design's saved state, which is an array of longs. If the design no longer refers
-     * to a lock, the orders of that lock are dropped.
+     * Returns the design's saved state with the lock orders appended. If the design no longer refers to a lock, the
+     * orders of that lock are dropped.
      */
-    long[] save(long[] words) {
-        // locks.rules() records the lock orders seen so far. If there are none, skip the walk over the design's fields.
+    long[] save(long[] designState) {
+        // Without any lock order, skip the walk over the design's fields.
         boolean hasLockOrders = !locks.rules().orders().isEmpty();
         Map<Key, String> paths = hasLockOrders ? findLockPaths() : Map.of();
-        return LockOrderWords.append(words, locks.rules(), lock -> {
-            // The rules accept any object as a lock, but JavaLocks gives them only Keys.
+        // The lambda gives the id of a lock, or null if the lock has no path.
+        return LockOrderWords.append(designState, locks.rules(), lock -> {
+            // The cast is safe, since JavaLocks records every lock as a Key.
             Key key = (Key) lock;
             String path = paths.get(key);
             return path == null ? null : Long.valueOf(savedId(key, path));
         });
     }
 
-    /** Loads the lock orders, after the design's fields. */
-    void load(long[] words) {
+    /** Loads the lock orders from a result of {@link #save}. The design's fields must already have been loaded. */
+    void load(long[] savedState) {
         synchronizerByLock.clear();
         Map<Long, Key> byId = new HashMap<>();
-        LockOrderWords.load(words, locks.rules(), id -> lockOf(id, byId), PLACE_OF_LOADED_LOCKS);
+        LockOrderWords.load(savedState, locks.rules(), id -> lockOf(id, byId), PLACE_OF_LOADED_LOCKS);
     }
 
     /**
@@ -128,8 +138,7 @@ final class DesignLocks {
         if (byId.isEmpty()) {
             findLockPaths().forEach((lock, path) -> byId.put(savedId(lock, path), lock));
         }
-        // If the design has its own load method, that method may not have restored the lock. A dummy then stands for
-        // it.
+        // A design that has its own load method may not have restored the lock. Use a dummy lock in that case.
         return byId.computeIfAbsent(id, unknown -> new Key(new Object(), /* monitor= */ false));
     }
 

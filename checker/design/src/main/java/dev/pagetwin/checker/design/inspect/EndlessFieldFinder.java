@@ -15,9 +15,10 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Looks for a field of a design that would keep an exhaustive search from ending, such as a counter of swap-outs. One
- * page is swapped out and in many times, always with the same tags. A design with finitely many states must then repeat
- * itself, so a field that never repeats a value is taken to be endless.
+ * Looks for a field of a design that would keep an exhaustive search from ending, such as a counter of swap-outs. Such
+ * a field is called endless. The test has many rounds, each of which swaps the same page out and in with the same tags.
+ * A field with few possible values soon repeats one. So a field is taken to be endless if it has a new value after
+ * every round.
  */
 final class EndlessFieldFinder {
     private static final int ROUNDS = 1_100;
@@ -28,7 +29,7 @@ final class EndlessFieldFinder {
      * Returns the name of the first endless field among the candidates, or null if there is none.
      *
      * @param design a new instance of the design
-     * @param failures gets a message if the design throws. The result is null then
+     * @param failures gets a message if the design throws, in which case the result is null
      */
     static @Nullable String find(ArchHooks design, List<Field> candidates, Consumer<String> failures) {
         Map<Field, Set<Long>> hashesSeen;
@@ -56,6 +57,7 @@ final class EndlessFieldFinder {
         SwapWorkload workload = new SwapWorkload(design, variant, /* pages= */ 1, /* seed= */ 0);
         Map<Field, Set<Long>> hashesSeen = new LinkedHashMap<>();
         for (int round = 0; round < ROUNDS; round++) {
+            // Restart the random tags, so that the page gets the same tags in every round.
             workload.reseed(0);
             workload.uncountedRound(/* firstVa= */ 0, /* firstSlot= */ 0, /* pages= */ 1);
             for (Field field : fields) {

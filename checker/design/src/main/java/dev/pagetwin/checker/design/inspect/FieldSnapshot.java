@@ -14,46 +14,49 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A snapshot of all values below a design's fields, by their {@linkplain FieldPaths paths}. A design is the
- * implementation under test, and a hook is one of its methods. The trace of a failure takes a snapshot before and after
- * each hook, and shows the differences.
+ * A snapshot of all values that a design's fields lead to. Each value is stored under its path, such as
+ * {@code saved[3].tags}. The report of a failure takes a snapshot before and after each call of the design, and shows
+ * the differences.
  */
 public final class FieldSnapshot {
-    /** More changed elements of an array than this are shown as one range. */
-    private static final int SINGLE_ELEMENTS = 4;
+    /** Up to this many changed elements of an array are shown one by one. More are shown as a single range. */
+    private static final int MAX_SINGLE_ELEMENTS = 4;
 
-    /** The text of each value or the copy of each array of primitives, by path. */
+    /** The values by path. An array of primitives is stored as a copy, and any other value as a String. */
     private final Map<String, Object> values = new HashMap<>();
 
     private FieldSnapshot() {}
 
     /** Copies the current values. */
     public static FieldSnapshot take(Object design) {
-        FieldSnapshot copy = new FieldSnapshot();
+        FieldSnapshot snapshot = new FieldSnapshot();
         for (Field field : ReflectedClasses.fields(design.getClass())) {
             try {
-                FieldPaths.walk(design, field, copy::add);
+                FieldPaths.walk(design, field, snapshot::add);
             } catch (RuntimeException | AssertionError e) {
                 // Iterating a library's collection may call the design's code, which may throw. That must not end the
                 // run.
-                copy.values.put(field.getName(), "unreadable (" + e.getClass().getSimpleName() + ")");
+                snapshot.values.put(field.getName(), "unreadable (" + e.getClass().getSimpleName() + ")");
             }
         }
-        return copy;
+        return snapshot;
     }
 
     /** Records one object. Returns whether the walk must go on into its parts. */
     private boolean add(FieldPaths.Path fieldPath, Object object) {
         String path = fieldPath.text();
         if (fieldPath.isSetMember()) {
+            // The path already shows the member's value, as in "taken{3}".
             values.put(path, "present");
         } else if (ObjectText.isPrimitiveArray(object)) {
             int length = Array.getLength(object);
+            // An array always has a component type. The default only satisfies the nullness checker.
             Class<?> element = Objects.requireNonNullElse(object.getClass().getComponentType(), byte.class);
             Object copy = Array.newInstance(element, length);
             System.arraycopy(object, 0, copy, 0, length);
             values.put(path, copy);
         } else if (ObjectText.isPrintedWhole(object)) {
+            // A simple value, such as a number or a string.
             values.put(path, ObjectText.of(object));
         } else {
             values.put(path, ObjectText.typeName(object));
@@ -62,7 +65,7 @@ public final class FieldSnapshot {
         return false;
     }
 
-    /** The values that differ from the earlier copy, such as {@code users[4]: 1 -> 0}. */
+    /** The values that differ from an earlier snapshot, such as {@code users[4]: 1 -> 0}. */
     public List<FieldChange> changesSince(FieldSnapshot earlier) {
         List<String> paths = Stream.<String>concat(earlier.values.keySet().stream(), values.keySet().stream())
                 .filter(path -> !Objects.deepEquals(earlier.values.get(path), values.get(path)))
@@ -96,7 +99,7 @@ public final class FieldSnapshot {
         int[] changed = IntStream.range(0, Array.getLength(before))
                 .filter(i -> !Objects.equals(Array.get(before, i), Array.get(after, i)))
                 .toArray();
-        if (changed.length > SINGLE_ELEMENTS) {
+        if (changed.length > MAX_SINGLE_ELEMENTS) {
             return List.of(changedRange(path, before, after, changed[0], changed[changed.length - 1]));
         }
         return IntStream.of(changed)

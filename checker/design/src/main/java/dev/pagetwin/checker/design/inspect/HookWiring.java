@@ -14,27 +14,44 @@ import dev.pagetwin.impl.path.shared.Paths;
 import java.util.function.Consumer;
 
 /**
- * Connects a design's page table hooks and tag storage hooks to a kernel. The result is a {@link Paths}, the table from
- * which a booting kernel creates its parts, with the parts replaced that must call the design. The hooks for saving
- * tags need no wiring, since the kernel's constructor takes them.
+ * Makes the model's kernel call the hooks of a design. A design can implement three groups of hooks:
+ *
+ * <ul>
+ *   <li>{@link PageTableHooks}, which read and write PTEs, as the contpte patch does;
+ *   <li>{@link TagStorageHooks}, which manage the RAM that the hardware reserves for tags;
+ *   <li>the hooks that save tags across swap. The kernel's constructor takes these, so this class ignores them.
+ * </ul>
+ *
+ * <p>A booting kernel creates its components from a table of factories, called {@link Paths}. This class starts from
+ * the default table. For each of the first two groups, it substitutes a component that calls the design.
  */
 public final class HookWiring {
     private HookWiring() {}
 
-    /** The code paths for a design. While the kernel boots, {@code services} gets what is attached to the design. */
+    /**
+     * Returns the table of factories for a kernel that runs this design.
+     *
+     * @param services is called while the kernel boots, with each {@code Env} object that the design is given. An
+     *     {@code Env} is the interface through which the design calls the kernel
+     */
     public static Paths paths(DesignHooks design, Consumer<Object> services) {
         return paths(design, design.getClass(), services);
     }
 
-    /** The code paths for hooks that may be a proxy for a design of this class. */
+    /**
+     * Like the other overload, but {@code design} may be a proxy, such as one that records the calls.
+     *
+     * @param designClass the class of the real design, which shows whether the design overrides an optional hook
+     */
     public static Paths paths(DesignHooks design, Class<?> designClass, Consumer<Object> services) {
         Paths paths = Paths.REFERENCE;
         if (design instanceof PageTableHooks hooks) {
             paths = paths.with(PageTables.class, kernel -> {
                 PlainPtes plainPtes = new PlainPtes();
+                boolean hasContpte = kernel.geometry.cont() > 1;
                 HookedPageTables tables = new HookedPageTables(
-                        kernel.geometry, kernel.frames, kernel.arch, kernel.geometry.cont() > 1 ? hooks : plainPtes);
-                // A design may ask for the CPU while it is attached.
+                        kernel.geometry, kernel.frames, kernel.arch, hasContpte ? hooks : plainPtes);
+                // Set the CPU model first, since the design's attach method may ask for the CPU's features.
                 tables.setCpu(kernel.tuning.cpu());
                 PageTableEnv env = tables.newEnv();
                 services.accept(env);
@@ -57,16 +74,16 @@ public final class HookWiring {
     }
 
     /**
-     * Plain PTE accessors. They stand in for the design's page table hooks on a machine without contpte, where the
-     * design runs only for its other hooks.
+     * Accessors that simply read and write a PTE. On a machine without contpte, the kernel calls these instead of the
+     * design's page table hooks.
      */
-    @SuppressWarnings("nullness:initialization.field.uninitialized") // attach comes first
+    @SuppressWarnings("nullness:initialization.field.uninitialized") // attach sets env before any other call
     private static final class PlainPtes implements PageTableHooks {
         private PageTableEnv env;
 
         @Override
-        public void attach(PageTableEnv services) {
-            env = services;
+        public void attach(PageTableEnv env) {
+            this.env = env;
         }
 
         @Override

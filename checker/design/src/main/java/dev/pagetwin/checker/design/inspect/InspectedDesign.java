@@ -24,15 +24,27 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Wraps one instance of a user's design (the implementation under test) in a booted kernel. Through this wrapper, the
- * checker looks for leaks in the design, evaluates the design's own properties, and saves and loads the design's state
- * for an exhaustive search. {@link Inspector#attach} creates it.
+ * Wraps one instance of a user's design (the implementation under test) in a booted kernel. {@link Inspector#attach}
+ * creates it. Through this wrapper, pagetwin does three things:
+ *
+ * <ul>
+ *   <li>It looks for memory leaks in the design.
+ *   <li>It calls the design's {@code @Always} methods, which must hold after every step, and its {@code @Sometimes}
+ *       methods, which must hold after at least one step.
+ *   <li>It saves and loads the design's state, so that an exhaustive search can return to an earlier state.
+ * </ul>
  */
 final class InspectedDesign implements DesignHooks, OwnProperties {
+    /** What is known about the design's class. All instances of the design share it. */
     private final DesignAnalysis analysis;
-    /** Gets the name of each field in which objects that may be leaked remain after all pages are freed. */
+
+    /**
+     * Collects the name of each field that still holds objects after all pages are freed, if it is unknown whether
+     * those objects are leaked. The {@link Inspector} reports these fields after the run.
+     */
     private final Set<String> fieldsWithLeftovers;
-    /** Gets a message for each failure of the design outside any kernel step, such as in its {@code save} method. */
+
+    /** Collects a message for each failure of the design outside any kernel step, such as in its {@code save}. */
     private final Set<String> failuresOutsideSteps;
 
     private final Kernel kernel;
@@ -42,7 +54,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
 
     /**
      * The objects whose state is saved and checked. The first is the design. If the design has no hooks for saving
-     * tags, the kernel uses pagetwin's reference hooks instead, and those come second.
+     * tags, the kernel uses pagetwin's built-in hooks for that, and the second object is those hooks.
      */
     private final List<DesignHooks> statefulHooks;
 
@@ -64,7 +76,8 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         this.kernel = kernel;
         this.design = design;
         this.services = services;
-        this.statefulHooks = design instanceof ArchHooks ? List.of(design) : List.of(design, kernel.designState());
+        boolean savesTags = design instanceof ArchHooks;
+        this.statefulHooks = savesTags ? List.of(design) : List.of(design, kernel.designState());
         this.locks = new DesignLocks(design, analysis.userClasses());
     }
 
@@ -75,9 +88,11 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
 
     /**
      * Whether the design has lost one of its tag buffers, the memory that it has allocated for saved tags. As in
-     * kmemleak, a buffer is lost if no field leads to it. There is one exception. If the design has an opaque
-     * object, which reflection cannot search, the buffer may be inside that object. The buffer then counts as lost
-     * only when no page is swapped out or migrating, since no buffer is needed then.
+     * kmemleak, a buffer is lost if no field leads to it.
+     *
+     * <p>The design may have an object that reflection cannot search, and the buffer may be inside that object. Such a
+     * design gets the benefit of the doubt while a page is swapped out or migrating. At any other time, it needs no
+     * buffer, and a buffer that cannot be found counts as lost.
      */
     boolean hasLostAnyBuffer(Set<byte[]> buffers) {
         Set<Object> reachable = ObjectGraph.identitySet();
@@ -86,12 +101,15 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         if (reachable.containsAll(buffers)) {
             return false;
         }
-        boolean mayBeHidden =
-                kernel.tagAccess().anyNonPresent() && reachable.stream().anyMatch(DirectReferences::mayHideReferences);
+        boolean mayNeedBuffers = kernel.tagAccess().anyNonPresent();
+        boolean mayBeHidden = mayNeedBuffers && reachable.stream().anyMatch(DirectReferences::mayHideReferences);
         return !mayBeHidden;
     }
 
-    /** Reports the leaks that the design finds itself, and then the leaks that the {@link LeakRule} finds. */
+    /**
+     * Reports the leaks that the design finds itself, and then those that the {@link LeakRule} finds by counting the
+     * Java objects in the design's fields. Also refuses the design if one of its static fields has changed.
+     */
     @Override
     public void leakedTags(Consumer<String> report) {
         analysis.statics().requireUnchanged();
@@ -100,7 +118,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         if (leakRule != null) {
             boolean trylockHasFailed = lockGuard().rules().hasBeenBusy();
             leakRule.reportLeaks(design, kernel, trylockHasFailed, report);
-            // After a failed trylock the design may have deferred its frees, so leftovers prove nothing.
+            // After a failed trylock the design may have deferred its frees, so remaining objects are normal.
             if (!trylockHasFailed) {
                 leakRule.fieldsWithUnexplainedObjects(design, kernel)
                         .forEach(field -> fieldsWithLeftovers.add(field.getName()));
@@ -117,7 +135,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     /**
      * Whether each {@code @Sometimes} method holds in this state of the specification, by name.
      *
-     * @throws Unsupported if a method does not return
+     * @throws Unsupported if a method throws or hangs
      */
     @Override
     public Map<String, Boolean> conditionsReached(Machine machine) {
@@ -129,8 +147,9 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     }
 
     /**
-     * Records a failure of a method that no step calls, and returns the exception that ends the search. The
-     * recorded failure prevents a PASS even if the caller treats that exception as a skipped search.
+     * Records that a method of the design has failed outside any kernel step, and returns the exception that ends the
+     * search. The caller may take that exception to mean only that the search was skipped. The recorded failure then
+     * still prevents the verdict PASS.
      */
     private Unsupported recordFailureOutsideStep(String method, Throwable e) {
         String failure = method + " fails, " + ThrowSites.describe(CaughtExceptions.findRealFailure(e));
@@ -139,9 +158,9 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     }
 
     /**
-     * Whether the design's state is being saved in this kernel. That is false until the first {@link #save}, which
-     * an exhaustive search calls at boot. Random tests never call {@code save}, so they also work for a design that
-     * cannot be copied.
+     * Whether {@link #save} or {@link #load} has been used in this kernel. An exhaustive search calls {@code save}
+     * right after boot, so the result is true throughout such a search. In a random test it stays false. Nothing is
+     * copied there, so random tests also work for a design that cannot be copied.
      */
     @Override
     public boolean canSave() {
@@ -161,14 +180,19 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     }
 
     /**
-     * Returns the design's state as an array of longs (words), in three sections. First, each of the
-     * {@link #statefulHooks} that can save itself contributes its length and its words. The copied fields follow.
-     * Last comes the order in which locks were taken, for the detection of deadlocks.
+     * Returns the design's state as an array of longs (words). It has three sections:
+     *
+     * <ol>
+     *   <li>for each of the {@link #statefulHooks} that can save itself, the number of its words and then the words;
+     *   <li>the fields that the {@link #copier} copies;
+     *   <li>the orders in which locks were taken, for the detection of deadlocks.
+     * </ol>
      *
      * @throws Unsupported if the design has state that cannot be copied, such as a superclass from the JDK
      */
     @Override
     public long[] save() {
+        // Give the design's code a new budget of work. Code that exceeds the budget counts as hung.
         HangDetector.resetBudget(kernel.geometry());
         LongArrayList words = new LongArrayList();
         try {

@@ -22,14 +22,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Analyses the class of a user's design (the implementation under test) once, and then watches each instance that runs.
- * {@code UserDesign} has one inspector, which all threads share.
+ * Its main task is to find memory leaks. There is one inspector for a design, which all threads share.
  *
  * <ol>
- *   <li>The constructor refuses a design whose static fields change, finds the design's {@code @Always} and
- *       {@code @Sometimes} methods, and learns its {@link LeakRule}.
- *   <li>{@link #attach} wraps the design of each booted kernel in an {@link InspectedDesign}.
- *   <li>After the run, the other public methods supply text for the verdict, mostly about the leaks that could not be
- *       ruled out.
+ *   <li>The constructor refuses a design whose static fields change, and finds the design's own properties (its
+ *       {@code @Always} and {@code @Sometimes} methods). It also runs <em>trials</em>, which swap many pages out and
+ *       free them again. From these it learns the {@link LeakRule}: how many Java objects may remain in each field once
+ *       swap is empty.
+ *   <li>{@link #attach} wraps the design of each booted kernel in an {@link InspectedDesign}, which applies that rule.
+ *   <li>After all runs, the other public methods supply the text of the result. {@link #notes} and
+ *       {@link #notTestedRemarks} accompany a PASS, whereas any {@link #untestedParts} prevent a PASS.
  * </ol>
  *
  * <p>The leak rule cannot check a pool, since objects that are kept for reuse look like leaked objects. A design with a
@@ -47,7 +49,7 @@ public final class Inspector {
 
     /**
      * The names of the fields with leftovers. Leftovers are objects that remain after a run has freed all pages, in a
-     * part of a field that no {@link LeakTrial} has used. They may be leaked or pooled.
+     * part of a field that was empty in all trials. So it is unknown whether they are leaked or pooled.
      */
     private final Set<String> fieldsWithLeftovers = new CopyOnWriteArraySet<>();
 
@@ -63,7 +65,7 @@ public final class Inspector {
      * @param designFactory creates an instance
      * @param loadedClasses a live view of the user's classes that are loaded
      * @param learnsLeaks whether to learn the leak rule, which runs the design on many swap-outs
-     * @param triesLocks whether the design uses trylocks, which must then also be made to fail
+     * @param triesLocks whether the design uses trylocks. If so, some trials make them fail
      * @param leakCheck the analysis of the bytecode of the design's {@code leakedTags}
      * @throws Unsupported if the design has static state
      * @throws BadInput if one of its properties is malformed
@@ -82,7 +84,8 @@ public final class Inspector {
         PropertyMethods sometimes = new PropertyMethods(sample.getClass(), Sometimes.class);
         List<Field> copiedFields = findFieldsToCopy(sample);
         this.designClass = sample.getClass();
-        LeakRule leakRule = learnsLeaks && sample instanceof ArchHooks
+        boolean savesTags = sample instanceof ArchHooks;
+        LeakRule leakRule = learnsLeaks && savesTags
                 ? LeakRuleLearner.learn(() -> (ArchHooks) designFactory.get(), triesLocks, failuresOutsideSteps::add)
                 : null;
         this.ownLeakCheck = new OwnLeakCheck(leakCheck);
@@ -95,16 +98,16 @@ public final class Inspector {
     }
 
     /**
-     * The fields that pagetwin must copy itself. If the design has no {@code save} method, these are all its fields. A
-     * {@code save} method is trusted to cover the fields of its own class and of the superclasses, so only the fields
-     * of subclasses remain.
+     * The fields that pagetwin must copy when an exhaustive search saves a state. If the design has no {@code save}
+     * method, these are all its fields. A {@code save} method is trusted to cover the fields of its own class and of
+     * the superclasses, so only the fields of subclasses remain.
      */
     private static List<Field> findFieldsToCopy(DesignHooks design) {
         try {
             Class<?> declarerOfSave =
                     design.canSave() ? design.getClass().getMethod("save").getDeclaringClass() : Object.class;
             return ReflectedClasses.fields(design.getClass()).stream()
-                    // Leave out the fields of the declaring class and of its superclasses.
+                    // Leave out the fields of declarerOfSave and of its superclasses.
                     .filter(field -> !field.getDeclaringClass().isAssignableFrom(declarerOfSave))
                     .toList();
         } catch (NoSuchMethodException e) {
@@ -122,14 +125,15 @@ public final class Inspector {
                 new InspectedDesign(analysis, fieldsWithLeftovers, failuresOutsideSteps, kernel, design, services);
         kernel.setDesignState(inspected);
         kernel.tagAccess().findLostBuffersBy(inspected::hasLostAnyBuffer);
-        // The kernel may let a hook read stale page flags, as in a race, unless the hook has taken a lock of its own. A
-        // change of this hash of the design's fields and locks tells the kernel that the hook may have done so.
+        // The kernel simulates a race by showing a hook of the design stale page flags. It must stop doing so once the
+        // hook takes a lock. To notice a lock of the design's own, it watches this hash of the design's fields and
+        // locks for a change.
         kernel.tagAccess().staleFlags().watch(() -> LockStateHash.hash(design, analysis.userClasses()));
     }
 
     /**
-     * Looks for a field that would keep an exhaustive search from ending, such as a counter. A field that leaks does
-     * not count, since the search stops as soon as it finds the leak.
+     * Looks for a field that would keep an exhaustive search from ending, such as a counter. A field that leaks grows
+     * for ever too, but is ignored here, since the search stops as soon as it finds the leak.
      *
      * @return the field's name, or null if there is none
      */
@@ -168,24 +172,27 @@ public final class Inspector {
     }
 
     /**
-     * The names of the fields in which runs have left objects behind. The set is mutable: if the runs are spread over a
-     * cluster, the coordinating process adds the names that its workers have found.
+     * The names of the fields that still held objects after a run had freed all pages, and that may thus leak. The set
+     * is mutable: if the runs are spread over a cluster, the coordinating process adds the names that its workers have
+     * found.
      */
     public Set<String> fieldsWithLeftovers() {
         return fieldsWithLeftovers;
     }
 
-    /** The leaks that a PASS does not rule out, for its "not tested" list. */
+    /**
+     * The leaks that a PASS does not rule out, for the "not tested" list that is printed with it. These are the
+     * {@link #knownLeaks}, and leaks in the fields that only the design's own {@code leakedTags} has checked.
+     */
     public List<String> notTestedRemarks() {
-        List<String> reservations = new ArrayList<>();
+        List<String> remarks = new ArrayList<>();
         List<Field> checkedOnlyByDesign = new ArrayList<>(fieldsWithPossibleLeaks());
         checkedOnlyByDesign.removeAll(fieldsWithoutLeakCheck());
         if (!checkedOnlyByDesign.isEmpty()) {
-            reservations.add(
-                    "leaks in " + LeakRule.names(checkedOnlyByDesign) + " that the design's leakedTags misses");
+            remarks.add("leaks in " + LeakRule.names(checkedOnlyByDesign) + " that the design's leakedTags misses");
         }
-        reservations.addAll(knownLeaks());
-        return reservations;
+        remarks.addAll(knownLeaks());
+        return remarks;
     }
 
     /** A single line that names the fields that have leaked in a trial; an empty list if no field has leaked. */

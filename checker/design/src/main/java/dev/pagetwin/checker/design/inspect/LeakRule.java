@@ -16,17 +16,18 @@ import java.util.stream.Collectors;
  * Finds memory leaks in a running design (the implementation under test), by counting the Java objects in its fields. A
  * design saves the memory tags of a page when the page is swapped out, and must free them when the swap slot is freed.
  *
- * <p>Objects are counted by {@link Place}, such as "the values of the map in the field {@code saved}". For that place,
- * {@link LeakRuleLearner} may have learnt that no object remains once swap is empty. If the map still has an entry
- * then, {@link #reportLeaks} reports {@code saved[3]}.
+ * <p>Objects are counted by {@link Place}, such as "the values of the map in the field {@code saved}". Before the test,
+ * {@link LeakRuleLearner} runs <em>trials</em>, which swap many pages out and free them again. They show how many
+ * objects may remain at each place once swap is empty. Suppose that this limit is 0 for the map {@code saved}. If the
+ * map later has an entry with key 3 while swap is empty, {@link #reportLeaks} reports {@code saved[3]}.
  *
- * @param limits the number of objects that may remain at each place that grows with the pages in swap
- * @param fieldsWithLimits the fields of those places, sorted by name
+ * @param limits how many objects may remain at a place. Only a place that grows with the pages in swap has a limit
+ * @param fieldsWithLimits the fields of the places that have a limit, sorted by name
  * @param fieldsThatCanHideLeaks the fields that keep objects for reuse, as a pool does. Counting cannot tell whether a
- *     kept object will ever be reused, so the design must check these fields itself, in its {@code leakedTags}
- * @param fieldsLeakingInTrials the fields that have already leaked in a {@link LeakTrial}, while the rule was learnt
+ *     kept object will ever be reused, so the design must check these fields itself, in its method {@code leakedTags}
+ * @param fieldsLeakingInTrials the fields that have already leaked in a trial
  * @param containerFields all fields of the design whose type can hold objects
- * @param placesUsedInTrials the places that have held an object while the rule was learnt
+ * @param placesUsedInTrials the places that have held an object in some trial
  */
 record LeakRule(
         Map<Place, ObjectLimit> limits,
@@ -40,22 +41,24 @@ record LeakRule(
      * Reports each field of the design that holds leaked objects now. Does nothing while a swap slot is in use or a
      * folio is isolated, since the design may then still need its saved tags.
      *
-     * @param trylockHasFailed whether a trylock of the design has failed in this run
+     * @param trylockHasFailed whether a trylock of the design has failed in this run. The design may then have deferred
+     *     its frees, so some limits do not apply
      */
     void reportLeaks(Object design, Kernel kernel, boolean trylockHasFailed, Consumer<String> report) {
         if (fieldsWithLimits.isEmpty() || mayNeedSavedTags(kernel)) {
             return;
         }
-        // The limits were learnt with one process and one swap device. A design may have a pool for each combination of
-        // a process and a device, so the limits are multiplied.
-        int pools = kernel.geometry().mms() * kernel.geometry().devices();
+        // The limits were learnt with one process and one swap device. A design may keep that many objects for each
+        // pair of a process and a device.
+        int processDevicePairs = kernel.geometry().mms() * kernel.geometry().devices();
+        // Some designs keep an object for each page in memory. Their limits apply only while no page is resident.
         boolean isAnyPageResident = kernel.tagAccess().anyResident();
         for (Field field : fieldsWithLimits) {
-            Map<Place, Integer> objects = ObjectGraph.count(design, field);
+            Map<Place, Integer> objectCounts = ObjectGraph.count(design, field);
             List<Place> exceeded = new ArrayList<>();
             limits.forEach((place, limit) -> {
                 if (limit.applies(isAnyPageResident, trylockHasFailed)
-                        && objects.getOrDefault(place, 0) > pools * limit.objects()) {
+                        && objectCounts.getOrDefault(place, 0) > processDevicePairs * limit.objects()) {
                     exceeded.add(place);
                 }
             });
@@ -72,9 +75,9 @@ record LeakRule(
     }
 
     /**
-     * Returns the fields with unexplained objects. These objects remain after all pages are gone, and lie at a place
-     * that no trial has used. Such places exist because the trials skip some kernel paths, for example the paths for
-     * large folios. It is then unknown whether the objects are leaked or will be reused.
+     * Returns the fields with objects that the trials do not explain. An object is unexplained if it remains after all
+     * pages are freed, at a place that was empty in all trials. This can happen because the trials skip some kernel
+     * paths, such as those for large folios. It is unknown whether such an object is leaked or will be reused.
      */
     List<Field> fieldsWithUnexplainedObjects(Object design, Kernel kernel) {
         if (mayNeedSavedTags(kernel) || kernel.tagAccess().anyResident()) {
@@ -91,11 +94,11 @@ record LeakRule(
     }
 
     /**
-     * Whether no trial accounts for these objects. A single object outside any collection is accepted, since it may be
-     * a scratch buffer that was created at its first use.
+     * Whether the objects at a place are unexplained. A single object outside any collection is harmless, since it may
+     * be a scratch buffer that was created at its first use.
      */
-    private boolean isUnexplained(Place place, int objects) {
-        return !placesUsedInTrials.contains(place) && (objects > 1 || place.isInContainer());
+    private boolean isUnexplained(Place place, int objectCount) {
+        return !placesUsedInTrials.contains(place) && (objectCount > 1 || place.isInContainer());
     }
 
     /** Says where leaks are looked for, and which fields have nothing to leak. */

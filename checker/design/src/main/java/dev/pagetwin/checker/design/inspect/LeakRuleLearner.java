@@ -29,9 +29,10 @@ import java.util.function.Supplier;
  * pool. So the limits are learnt beforehand, on a machine with hundreds of slots:
  *
  * <ol>
- *   <li>Run one {@link LeakTrial} for each {@link WorkloadVariant}. A trial swaps many pages out, releases them, and
- *       counts the design's objects by {@link Place}, such as "the values of the map in the field {@code saved}".
- *   <li>Give each place that grows with the pages in swap an {@link ObjectLimit}.
+ *   <li>Run one {@link LeakTrial} for each {@link WorkloadVariant}, a combination of settings such as the pattern of
+ *       the tags. A trial consists of rounds, each of which swaps pages out and frees them again. It counts the
+ *       design's objects by {@link Place}, such as "the values of the map in the field {@code saved}".
+ *   <li>For each place that grows with the pages in swap, set a limit on the objects that may remain there.
  *   <li>Note the fields in which counting objects cannot reveal every leak, such as pools and the design's own
  *       allocators.
  * </ol>
@@ -40,7 +41,7 @@ final class LeakRuleLearner {
     private static final Comparator<Field> BY_NAME =
             Comparator.comparing(Field::getName).thenComparing(Field::toString);
 
-    /** The types of fields that cannot hold saved tags as objects: plain values, and the kernel's services. */
+    /** Fields of these types cannot hold saved tags as objects. They are plain values, or parts of the kernel. */
     private static final Set<Class<?>> NON_CONTAINERS =
             Set.of(BitSet.class, String.class, ArchEnv.class, PageTableEnv.class, TagStorageEnv.class, Geometry.class);
 
@@ -61,7 +62,7 @@ final class LeakRuleLearner {
     /** The trials that were repeated with {@link #OTHER_TAG_SEED}. A repeat is seldom needed, and runs on demand. */
     private final Map<WorkloadVariant, LeakTrial> trialsWithOtherTags = new HashMap<>();
 
-    // The results so far. LeakRule describes them.
+    // The results so far, which become the components of the LeakRule.
     private final Map<Place, ObjectLimit> limits = new HashMap<>();
     private final Set<Field> fieldsWithLimits = new TreeSet<>(BY_NAME);
     private final Set<Field> fieldsThatCanHideLeaks = new TreeSet<>(BY_NAME);
@@ -78,7 +79,7 @@ final class LeakRuleLearner {
      *
      * @param designFactory creates a new instance of the design
      * @param triesLocks whether the design uses trylocks, and so also needs trials in which they fail
-     * @param failures gets a message if the design throws, or saves no page
+     * @param failures gets a message if the design throws, or refuses to save the tags of the very first page
      */
     static LeakRule learn(Supplier<ArchHooks> designFactory, boolean triesLocks, Consumer<String> failures) {
         LeakRuleLearner learner = new LeakRuleLearner(designFactory);
@@ -115,7 +116,8 @@ final class LeakRuleLearner {
                 .forEach(containerFields::add);
         trials.forEach(trial -> placesUsedInTrials.addAll(trial.usedPlaces()));
         for (Place place : placesThatCouldLeak(trials)) {
-            learnLimit(place, TrialsByUsage.group(place, trials, this::rerunWithOtherTags));
+            TrialsByUsage trialsByUsage = TrialsByUsage.group(place, trials, this::rerunWithOtherTags);
+            learnLimit(place, trialsByUsage);
         }
         findOwnAllocators(trials);
     }
@@ -128,16 +130,21 @@ final class LeakRuleLearner {
     }
 
     /**
-     * The places that could leak. A place qualifies if it holds objects while many pages are in swap. It also qualifies
-     * if it holds several objects after the first page was released, since it may be a free list that was filled in
-     * advance and can lose an entry.
+     * The places that could leak. There are two kinds:
+     *
+     * <ul>
+     *   <li>places that hold objects while many pages are in swap;
+     *   <li>places that hold several objects after the first page was freed. Such a place may be a free list that was
+     *       filled in advance, and the design may forget to return an entry to it.
+     * </ul>
      */
     private static Set<Place> placesThatCouldLeak(List<LeakTrial> trials) {
         Set<Place> places = new HashSet<>();
         for (LeakTrial trial : trials) {
-            places.addAll(trial.roundWithReusedSlots().allInSwap().objects().keySet());
-            trial.afterFirstPage().objects().forEach((place, objects) -> {
-                if (objects > 1) {
+            ObjectCensus withManyPagesInSwap = trial.roundWithReusedSlots().allInSwap();
+            places.addAll(withManyPagesInSwap.objects().keySet());
+            trial.afterFirstPage().objects().forEach((place, objectCount) -> {
+                if (objectCount > 1) {
                     places.add(place);
                 }
             });
@@ -150,7 +157,11 @@ final class LeakRuleLearner {
                 variant, key -> LeakTrial.run(designFactory.get(), variant, OTHER_TAG_SEED, endlesslyGrowing));
     }
 
-    /** Gives a place its limit, if it needs one and the trials show a reliable one. */
+    /**
+     * Gives a place a limit if some trial has leaked its objects, or if the design frees them at once. If the design
+     * reuses them or frees them late, notes that the field can hide leaks. Any other place does not grow, and needs no
+     * limit. {@code trials.has(usage)} tells whether at least one trial has treated the place's objects in that way.
+     */
     private void learnLimit(Place place, TrialsByUsage trials) {
         if (trials.has(PlaceUsage.LEAKED)) {
             fieldsLeakingInTrials.add(place.field());
@@ -168,14 +179,14 @@ final class LeakRuleLearner {
         limits.put(place, limit);
         fieldsWithLimits.add(place.field());
         if (limit.objects() > trials.objectsAtBoot()) {
-            // A leak that stays within the limit would go unnoticed.
+            // The limit allows objects that were created after boot. One of those could be leaked unnoticed.
             fieldsThatCanHideLeaks.add(place.field());
         }
     }
 
     /**
      * Notes the fields in which the design runs an allocator of its own, such as a slab with a bitmap. Such an
-     * allocator leaks its cells without any change in the number of objects.
+     * allocator can leak its memory without any change in the number of Java objects.
      */
     private void findOwnAllocators(List<LeakTrial> trials) {
         boolean hasLimitedCapacity = trials.stream().anyMatch(LeakTrial::ranOutOfCapacity);

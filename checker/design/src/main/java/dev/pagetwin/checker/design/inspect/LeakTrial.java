@@ -13,24 +13,26 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * One run of a {@link SwapWorkload} on a new instance of a design (the implementation under test), with the object
- * counts that it has produced. {@link LeakRuleLearner} runs many trials to learn which of the design's fields can leak.
+ * One experiment that shows where a design (the implementation under test) keeps its Java objects, and whether it frees
+ * them. {@link LeakRuleLearner} runs many such trials, each on a new instance of the design, to learn which fields can
+ * leak. Objects are counted by {@link Place}, such as "the values of the map in the field {@code saved}". An
+ * {@link ObjectCensus} has the counts of all places at one moment.
  *
- * <p>A trial consists of {@linkplain Round rounds}, each of which swaps pages out and releases them again. The rounds
- * differ in their addresses and swap slots, which shows what a field grows with. Objects are counted by {@link Place},
- * such as "the values of the map in the field {@code saved}". The components are listed in the order of the run.
+ * <p>A trial consists of {@linkplain Round rounds}. A round swaps pages out, and then releases (unmaps and frees) them.
+ * A <em>full</em> round has 256 pages. The rounds differ in their addresses and swap slots, which shows whether a place
+ * grows with each new address or with each new slot.
  *
- * @param variant the settings of the workload, such as the pattern of the tags
+ * @param variant the settings of the trial, such as the pattern of the tags
  * @param atBoot the object counts before the first round
- * @param singlePageRounds some rounds of one page each, which show whether the design defers its frees
- * @param firstFullRound a round of many pages
- * @param roundWithNewSlots a second full round, with other addresses and other slots
- * @param roundWithReusedSlots a third full round, with yet other addresses, and the slots of the first full round
+ * @param singlePageRounds the first rounds, of one page each. They show whether the design defers its frees
+ * @param firstFullRound the round that follows them
+ * @param roundWithNewSlots the second full round, with new addresses and new slots
+ * @param roundWithReusedSlots the third full round, again with new addresses, but with the slots of the first
  * @param countsOfRepeats the object counts after the third full round and after each repeat of it. That round is
  *     repeated for as long as any place keeps growing
  * @param endlesslyGrowing the places that grew in the third full round and in every repeat
- * @param contents the values that the design held after the second full round
- * @param hasAllocatedTagBuffer whether the design has asked the kernel for memory for saved tags
+ * @param contents a summary of the values at each place after the second full round
+ * @param hasAllocatedTagBuffer whether the design has asked the kernel to allocate memory for saved tags
  */
 record LeakTrial(
         WorkloadVariant variant,
@@ -46,15 +48,15 @@ record LeakTrial(
     private static final int PAGES = SwapWorkload.PAGES;
     private static final int SINGLE_PAGE_ROUNDS = PAGES / 8;
 
-    /** A place that still grows after this many repeats, or 4,096 pages, is taken to grow for ever. */
+    /** A place that still grows after this many repeats (4,096 pages in all) is taken to grow for ever. */
     private static final int MAX_REPEATS = 16;
 
     /**
      * Runs a trial.
      *
      * @param seed the seed of the pages' tags
-     * @param knownEndless the places that grew for ever in earlier trials. To save time, they get only one repeat. This
-     *     trial adds its own endless places to the set
+     * @param knownEndless the places that grew for ever in earlier trials. To save time, the repeats stop as soon as
+     *     only these places are growing. This trial adds its own {@code endlesslyGrowing} places to the set
      */
     static LeakTrial run(ArchHooks design, WorkloadVariant variant, long seed, Set<Place> knownEndless) {
         SwapWorkload workload = new SwapWorkload(design, variant, PAGES, seed);
@@ -68,19 +70,20 @@ record LeakTrial(
         Map<Place, PlaceContents> contents = workload.contents();
         Round roundWithReusedSlots = workload.round(/* firstVa= */ 2 * PAGES, /* firstSlot= */ 0, PAGES);
 
-        List<ObjectCensus> countsOfRepeats = new ArrayList<>(List.of(roundWithReusedSlots.allReleased()));
         // A pool or a cache stops growing at some point, and a leak does not. So repeat the last round while a place
         // grows, unless that place is already known to grow for ever.
-        Set<Place> growing = roundWithReusedSlots.allReleased().grownSince(roundWithNewSlots.allReleased());
-        Set<Place> endlesslyGrowing = new HashSet<>(growing);
-        boolean needsRepeat = !growing.isEmpty();
-        while (needsRepeat && countsOfRepeats.size() <= MAX_REPEATS) {
+        ObjectCensus previous = roundWithReusedSlots.allReleased();
+        List<ObjectCensus> countsOfRepeats = new ArrayList<>(List.of(previous));
+        Set<Place> endlesslyGrowing = new HashSet<>(previous.grownSince(roundWithNewSlots.allReleased()));
+        boolean needsRepeat = !endlesslyGrowing.isEmpty();
+        for (int repeat = 0; needsRepeat && repeat < MAX_REPEATS; repeat++) {
             workload.uncountedRound(/* firstVa= */ 2 * PAGES, /* firstSlot= */ 0, PAGES);
-            ObjectCensus after = workload.census();
-            growing = after.grownSince(countsOfRepeats.get(countsOfRepeats.size() - 1));
-            countsOfRepeats.add(after);
-            endlesslyGrowing.retainAll(growing);
-            needsRepeat = !knownEndless.containsAll(growing);
+            ObjectCensus current = workload.census();
+            countsOfRepeats.add(current);
+            Set<Place> grown = current.grownSince(previous);
+            endlesslyGrowing.retainAll(grown);
+            needsRepeat = !knownEndless.containsAll(grown);
+            previous = current;
         }
         knownEndless.addAll(endlesslyGrowing);
         return new LeakTrial(
@@ -106,20 +109,21 @@ record LeakTrial(
         return variant.hasFailingTrylock();
     }
 
-    /** Whether the design has refused to save the very first page, though no trylock failed. */
+    /** Whether the design has refused to save the tags of the very first page, though no trylock failed. */
     boolean refusedFirstPage() {
         return !hasFailingTrylock() && singlePageRounds.get(0).savedPages() == 0;
     }
 
-    /** Whether the design has refused some page of the first full round, though no trylock failed. */
+    /** Whether the design has refused to save some page's tags in the first full round, though no trylock failed. */
     boolean ranOutOfCapacity() {
         return !hasFailingTrylock() && firstFullRound.savedPages() < PAGES;
     }
 
     /** Whether the place keeps an object for a page that was swapped in, until that page is unmapped. */
     boolean keepsObjectWhileResident(Place place) {
-        return firstFullRound.lastPageResident().at(place)
-                > firstFullRound.allReleased().at(place);
+        int whileLastPageIsMapped = firstFullRound.lastPageResident().at(place);
+        int afterAllAreUnmapped = firstFullRound.allReleased().at(place);
+        return whileLastPageIsMapped > afterAllAreUnmapped;
     }
 
     /** Whether a field holds different values in this trial and in the other trial. */

@@ -11,12 +11,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Names the leaked objects of a design (the implementation under test) for the report of a {@link LeakRule}, such as
- * {@code saved[3], saved[7]}. The rule knows only a {@link Place}, which has no keys or indexes. So this class collects
- * the objects at that place, and then walks the field again to find their {@linkplain FieldPaths paths}.
+ * Names the leaked objects of a design (the implementation under test) for a message, such as
+ * {@code saved[3], saved[7]}. Such a name is called a {@linkplain FieldPaths path}. The leak check supplies only the
+ * {@link Place} of the leak, such as "the values of the map in the field {@code saved}", without keys or indexes. So
+ * this class collects the objects at that place, and then walks the field again to find their paths.
  */
 final class LeakedObjectNames {
-    private static final int OBJECTS_NAMED = 4;
+    private static final int MAX_OBJECTS_NAMED = 4;
 
     /** The objects to name, compared by identity. */
     private final Set<Object> leakedObjects;
@@ -28,7 +29,7 @@ final class LeakedObjectNames {
         this.leakedObjects = leakedObjects;
     }
 
-    /** Names the first few objects that are at the given places below a field. */
+    /** Names the first few objects at the given places, which all belong to the given field. */
     static String describe(Object design, Field field, List<Place> places) {
         Set<Object> leakedObjects = ObjectGraph.identitySet();
         ObjectGraph.walk(design, field, (place, object) -> {
@@ -41,7 +42,7 @@ final class LeakedObjectNames {
         List<String> names = finder.detailsByPath.entrySet().stream()
                 .map(entry -> entry.getKey() + entry.getValue())
                 .toList();
-        return names.isEmpty() ? "entries of the field " + field.getName() : Phrases.first(OBJECTS_NAMED, names);
+        return names.isEmpty() ? "entries of the field " + field.getName() : Phrases.first(MAX_OBJECTS_NAMED, names);
     }
 
     /** Records the path of an object if it is leaked. Returns whether the walk must look inside the object. */
@@ -59,7 +60,7 @@ final class LeakedObjectNames {
         return true;
     }
 
-    /** Looks for leaked objects among the keys of a table, which the walk does not visit. */
+    /** Looks for leaked objects among the keys of a table (a map or set). The walk visits only a map's values. */
     private void recordLeakedKeys(FieldPaths.Path tablePath, Object table) {
         for (TableEntry entry : TableEntry.entriesOf(table)) {
             Object key = entry.key();

@@ -22,7 +22,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.api.PrimitiveIterable;
 import org.eclipse.collections.api.RichIterable;
 
-/** Prints a design's objects in a few words. The text has no addresses, and no {@code toString} of the design runs. */
+/**
+ * Describes an object of a design in a few words, for messages. The text contains no identity hash codes, and the
+ * design's own {@code toString} methods are never called.
+ */
 public final class ObjectText {
     /** How many levels of nested objects are shown. */
     private static final int DEPTH = 2;
@@ -30,14 +33,17 @@ public final class ObjectText {
     /** How many fields or list elements of an object are shown. */
     private static final int PARTS_SHOWN = 4;
 
+    /** The text of a single value, such as a string, is cut off after this many characters. */
     private static final int MAX_LENGTH = 60;
+
+    /** The two hex digits of each byte value, from "00" to "ff". */
     private static final List<String> HEX_BYTES = IntStream.range(0, 256)
             .mapToObj(i -> HexFormat.of().toHexDigits((byte) i))
             .toList();
 
     private ObjectText() {}
 
-    /** The object as text, such as {@code Key(mm=0, va=3)} or {@code bytes 0f 00*127}. */
+    /** The object as text, such as {@code Key(mm=0, va=3)}, or {@code bytes 0f 00*127} for 0x0f and 127 zeros. */
     public static String of(@Nullable Object object) {
         return of(object, DEPTH);
     }
@@ -84,7 +90,7 @@ public final class ObjectText {
         return type.isHidden() || type.isAnonymousClass() ? "object" : type.getSimpleName();
     }
 
-    /** A range of an array of primitives. */
+    /** Formats the elements {@code from} to {@code to - 1} of an array of primitives, with run-length encoding. */
     static String formatElements(Object array, int from, int to) {
         if (from == to) {
             return "empty";
@@ -98,7 +104,7 @@ public final class ObjectText {
         return object.getClass().isArray() && !(object instanceof Object[]);
     }
 
-    /** Whether the object is printed whole, as a number is. */
+    /** Whether the object is a simple value, such as a number or a string, and is not printed by its parts. */
     static boolean isPrintedWhole(Object object) {
         boolean printsValue = object instanceof Number
                 || object instanceof CharSequence
@@ -111,9 +117,9 @@ public final class ObjectText {
     }
 
     /**
-     * Whether the object is described by its fields, and not by its elements. That holds for any object with fields,
-     * except the collections of the JDK and of libraries, and their subclasses. A collection that the user wrote
-     * from scratch is described by its fields, since its iterator may be wrong.
+     * Whether the object is described by its fields, and not by its elements. That holds for an ordinary object with
+     * fields. It also holds for a collection that the user wrote from scratch, since its iterator may be wrong. It does
+     * not hold for a collection of the JDK or of a library, or for the user's subclass of one.
      */
     static boolean isDescribedByFields(Object object) {
         // Find the nearest superclass that is not part of the design's code.
@@ -126,8 +132,11 @@ public final class ObjectText {
                 || object instanceof Collection
                 || object instanceof RichIterable
                 || object instanceof PrimitiveIterable;
-        return (isWrittenFromScratch || !isContainer)
-                && !ObjectGraph.isOutsideDesignState(object, /* design= */ null)
+        if (isContainer && !isWrittenFromScratch) {
+            return false;
+        }
+        boolean isKernelServiceOrLogger = ObjectGraph.isOutsideDesignState(object, /* design= */ null);
+        return !isKernelServiceOrLogger
                 && !ReflectedClasses.fields(object.getClass()).isEmpty();
     }
 }

@@ -9,19 +9,21 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * A summary of the values that a design holds at one {@linkplain ObjectGraph.Place place}. Two workloads compare these
- * summaries to learn whether a place depends on the pages' tags, slots or order.
+ * A summary of the values that a design holds at one {@linkplain ObjectGraph.Place place}. A place is a field of the
+ * design or a part of one, such as the values of a map. The leak check runs the design twice, for example with
+ * different tags, and compares the summaries. If they differ, then the place depends on the tags.
  *
  * @param hash a hash of the objects' values and their order
- * @param bitsOfData roughly how much the place records. An ordinary object counts once. A bit set or an array of
- *     integers counts once for each bit that is set, since it may be an allocation bitmap
+ * @param bitsOfData a rough measure of how much the place records. An ordinary object counts as 1. A bit set or an
+ *     array of integers may be an allocation bitmap, so it counts as the number of its set bits
  */
 record PlaceContents(long hash, long bitsOfData) {
     private static final int HASH_MULTIPLIER = 1_000_003;
 
     /** The contents of a single object, without the objects that it refers to. */
     static PlaceContents of(Object object) {
-        // The JDK's hashes of bitmaps cannot tell a full word from an empty one, so the set bits are hashed instead.
+        // The JDK hashes a long by XORing its two halves, so a word of all ones hashes like a word of all zeros. For a
+        // bitmap, hash the positions of its set bits instead.
         Object value = object instanceof long[] words ? BitSet.valueOf(words) : object;
         if (value instanceof BitSet bits) {
             return new PlaceContents(Arrays.hashCode(bits.stream().toArray()), bits.cardinality());
@@ -40,9 +42,11 @@ record PlaceContents(long hash, long bitsOfData) {
             return stream.size();
         }
         if (ObjectGraph.isEmptyPlaceholder(object)) {
+            // An empty Optional, or an array of length 0.
             return 0;
         }
         if (object instanceof ByteBuffer buffer) {
+            // clear() erases nothing. It only makes the duplicate span the whole buffer.
             return BitSet.valueOf(buffer.duplicate().clear()).cardinality();
         }
         if (!object.getClass().isArray()

@@ -7,6 +7,16 @@ import java.util.function.BooleanSupplier;
 /**
  * How a design (the implementation under test) manages the objects at one {@link Place}, such as the values of one of
  * its maps. {@link #classify} reads this from the object counts of one {@link LeakTrial}.
+ *
+ * <p>A trial consists of rounds. Each round swaps pages out, and then releases (unmaps and frees) them:
+ *
+ * <ol>
+ *   <li>some rounds of a single page;
+ *   <li>the first full round, of 256 pages;
+ *   <li>a full round with new addresses and new swap slots;
+ *   <li>a full round with new addresses again, which reuses the slots of the first full round;
+ *   <li>repeats of that last round, for as long as some place keeps growing.
+ * </ol>
  */
 enum PlaceUsage {
     /** The number of objects does not depend on the number of pages. */
@@ -24,7 +34,7 @@ enum PlaceUsage {
     /**
      * Decides how the design has used a place in a trial. The first rule that applies gives the answer.
      *
-     * @param isObjectPerSlotALeak is asked if the place keeps one object for each swap slot that was ever used. The
+     * @param isObjectPerSlotALeak decides the case that the place keeps one object for each swap slot ever used. The
      *     counts of a single trial cannot tell whether that is a leak, or a table that is indexed by slot
      */
     static PlaceUsage classify(LeakTrial trial, Place place, BooleanSupplier isObjectPerSlotALeak) {
@@ -49,18 +59,21 @@ enum PlaceUsage {
         }
         if (counts.growsWithPagesInSwap()) {
             // Several pages share an object, for example an object for each group of slots.
-            return counts.returnsToBaseline() ? FREED : REUSED;
+            return counts.returnsToCountAfterOnePage() ? FREED : REUSED;
         }
         return BOUNDED;
     }
 
-    /** The numbers of objects at one place during one trial, and the patterns that they can show. */
+    /**
+     * The numbers of objects at one place during one trial, and the patterns that they can show. A count named
+     * {@code after...} is taken at the end of that round, when all its pages are released.
+     */
     private static final class Counts {
         private final LeakTrial trial;
         private final Place place;
 
         private final int atBoot;
-        /** A better baseline than {@link #atBoot} for a design that creates its tables when it saves the first page. */
+        /** Unlike {@link #atBoot}, this includes any tables that the design creates when it saves the first page. */
         private final int afterOnePage;
 
         private final int withFirstFullRoundInSwap;
@@ -79,14 +92,17 @@ enum PlaceUsage {
             this.afterReusedSlots = trial.roundWithReusedSlots().allReleased().at(place);
         }
 
-        /** Whether the design frees a batch, or its cache becomes full, only in the last rounds. */
+        /**
+         * Whether the count falls in the round with reused slots, or still changes during the repeats. A place that
+         * grows for ever was ruled out before. So the design has freed a batch of objects, or has filled up a cache.
+         */
         boolean shrinksOrLevelsOffLate() {
             boolean changesDuringRepeats =
                     trial.countsOfRepeats().stream().anyMatch(census -> census.at(place) != afterReusedSlots);
             return changesDuringRepeats || afterReusedSlots < afterNewSlots;
         }
 
-        /** Whether the design refuses every page although swap is empty, because unfreed objects fill its store. */
+        /** Whether the design has no room for any page in the last round, because unfreed objects fill its store. */
         boolean staysFullWithEmptySwap() {
             boolean refusesEveryPage = trial.roundWithReusedSlots().savedPages() == 0;
             return refusesEveryPage && afterNewSlots > atBoot && afterNewSlots > afterOnePage;
@@ -96,13 +112,16 @@ enum PlaceUsage {
         boolean freesOnlySomeObjects() {
             boolean getsOnePerPage = isOnePerPage(withFirstFullRoundInSwap - atBoot, trial.firstFullRound());
             boolean keepsAPart = atBoot < afterFirstFullRound && afterFirstFullRound < withFirstFullRoundInSwap;
-            return getsOnePerPage && keepsAPart && afterFirstFullRound < afterNewSlots;
+            boolean keepsMoreAfterNextRound = afterNewSlots > afterFirstFullRound;
+            return getsOnePerPage && keepsAPart && keepsMoreAfterNextRound;
         }
 
+        /** Whether each page leaves an object behind in the round in which only the addresses are new. */
         boolean growsWithNewAddresses() {
             return isOnePerPage(afterReusedSlots - afterNewSlots, trial.roundWithReusedSlots());
         }
 
+        /** Whether each page leaves an object behind in the round in which the slots are new. */
         boolean growsWithNewSlots() {
             return isOnePerPage(afterNewSlots - afterFirstFullRound, trial.roundWithNewSlots());
         }
@@ -130,13 +149,13 @@ enum PlaceUsage {
             return Math.max(withFirstFullRoundInSwap, withNewSlotsInSwap) > withOnePage;
         }
 
-        boolean returnsToBaseline() {
+        boolean returnsToCountAfterOnePage() {
             return afterNewSlots <= afterOnePage;
         }
 
         /**
-         * Whether there is about one object for each page that a round has saved. Three quarters are enough, since some
-         * pages have equal tags or fit into a cache, and need no object of their own.
+         * Whether there is about one object for each page that a round has swapped out. Three quarters are enough: a
+         * page may need no object of its own, if it has the same tags as another page or its tags fit into a cache.
          */
         private static boolean isOnePerPage(int objects, Round round) {
             return objects > round.savedPages() * 3 / 4;

@@ -20,8 +20,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Hashes an object graph so that the result is the same in different class loaders. The hash covers values and the
- * names of classes, but no addresses. {@link TestStaticsCheck} uses it to compare a static field with its copy in a
- * reloaded class.
+ * names of classes, but no identity hash codes. {@link TestStaticsCheck} uses it to compare a static field with its
+ * copy in a reloaded class.
+ *
+ * <p>Each reference in the graph contributes a hash of its target and of its <em>path</em>, the chain of references
+ * that leads to it from the start. The contributions are added up. So the order in which a hash table lists its entries
+ * has no effect.
  */
 final class PortableHash {
     private static final int HASH_MULTIPLIER = 1_000_003;
@@ -31,41 +35,44 @@ final class PortableHash {
 
     private PortableHash() {}
 
-    /**
-     * Adds up one hash for each reference, made from its target and the path to it. The walk goes one depth at a time,
-     * and keeps the objects of that depth with the hashes of their paths. So the order within a hash table has no
-     * effect.
-     */
+    /** Hashes everything that is reachable from an object. The walk is breadth first, one level at a time. */
     static long of(@Nullable Object start) {
         Set<Object> seen = ObjectGraph.identitySet();
-        Map<Object, Long> pathHashes = new IdentityHashMap<>();
+        // The objects of the current level, each with the hash of its path.
+        Map<Object, Long> level = new IdentityHashMap<>();
         // An array of one element, since the lambda cannot assign a local variable.
-        long[] sum = {enqueue(start, /* pathHash= */ 0, pathHashes)};
-        while (!pathHashes.isEmpty()) {
-            Map<Object, Long> nextPathHashes = new IdentityHashMap<>();
-            pathHashes.forEach((parent, pathHash) -> {
-                if (seen.add(parent)) {
-                    forEachChild(
-                            parent, (child, label) -> sum[0] += enqueue(child, mix(pathHash, label), nextPathHashes));
+        long[] sum = {enqueueAndHash(start, /* pathHash= */ 0, level)};
+        while (!level.isEmpty()) {
+            Map<Object, Long> nextLevel = new IdentityHashMap<>();
+            level.forEach((parent, parentPathHash) -> {
+                boolean isFirstVisit = seen.add(parent);
+                if (isFirstVisit) {
+                    forEachChild(parent, (child, label) -> {
+                        long childPathHash = mix(parentPathHash, label);
+                        sum[0] += enqueueAndHash(child, childPathHash, nextLevel);
+                    });
                 }
             });
-            pathHashes = nextPathHashes;
+            level = nextLevel;
         }
         return sum[0];
     }
 
-    /** Queues an object for the next depth, and returns its contribution to the sum. */
-    private static long enqueue(@Nullable Object object, long pathHash, Map<Object, Long> pathHashes) {
+    /**
+     * Adds the target of a reference to a level, and returns the reference's contribution to the sum. If several paths
+     * reach the object on that level, their hashes are added up. Null and loggers are ignored.
+     */
+    private static long enqueueAndHash(@Nullable Object object, long pathHash, Map<Object, Long> level) {
         if (object == null || Loggers.isLogger(object.getClass())) {
             return 0;
         }
-        pathHashes.merge(object, pathHash, Long::sum);
+        level.merge(object, pathHash, Long::sum);
         return mix(pathHash, shallow(object));
     }
 
     /**
-     * Visits each child with a number that identifies the edge to it: its position or, in an unordered table, the hash
-     * of its key.
+     * Visits each child with a label: a number that identifies the reference to it. Usually the label is the child's
+     * position. In an unordered map or set, a key is labelled with its hash, and its value with that hash inverted.
      */
     private static void forEachChild(Object parent, ObjLongConsumer<@Nullable Object> visitor) {
         boolean ordered = parent instanceof LinkedHashMap || parent instanceof LinkedHashSet;
@@ -82,18 +89,19 @@ final class PortableHash {
     }
 
     /**
-     * A hash of the object's class and its own value. A lambda's class has no stable name, so its host class stands for
-     * it.
+     * A hash of the object's class and its own value, without its children. A lambda has a hidden class, whose name is
+     * not stable. So the name of the class that contains the lambda is used instead.
      */
     private static long shallow(Object object) {
         Class<?> type = object.getClass();
         String text = type.isHidden() ? type.getNestHost().getName() : type.getName();
-        boolean isHolder = object instanceof AtomicReference
+        // These only wrap other objects, which the walk visits as their children.
+        boolean isWrapper = object instanceof AtomicReference
                 || object instanceof AtomicReferenceArray
                 || object instanceof Optional;
         boolean isOpaqueJdkObject = ReflectedClasses.isJdk(type) && DirectReferences.mayHideReferences(object);
-        if (isOpaqueJdkObject && !type.isHidden() && !isHolder) {
-            // The fields of a Duration or a Pattern cannot be read, but are printed.
+        if (isOpaqueJdkObject && !type.isHidden() && !isWrapper) {
+            // Reflection cannot read the fields of a Duration or a Pattern, but toString shows their values.
             text += object.toString().replaceAll(IDENTITY_HASH, "");
         }
         return mix(text.hashCode(), ObjectHash.shallow(object));

@@ -19,13 +19,16 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Finds and calls the methods of a design that have one annotation, either {@link Always} or {@link Sometimes}. Each
- * method is a property of the design, named after the method with a capital first letter.
+ * Finds and calls the properties that a design declares. A property is a boolean method with the annotation
+ * {@link Always} (it must hold after every step) or {@link Sometimes} (it must hold after some step). An instance of
+ * this class handles one of the two annotations. The method {@code poolIsFull} gives the property {@code PoolIsFull}.
+ * A method may take the state of the specification, a {@link Machine}, as its argument.
  */
 final class PropertyMethods {
     /** The names that a counterexample file can record. */
     private static final Pattern VALID_NAME = Pattern.compile("[A-Z][A-Za-z0-9]{0,59}");
 
+    /** The methods, by the name of their property. */
     private final Map<String, Method> methods = new TreeMap<>();
 
     /** @throws BadInput if a method has a wrong signature, or a name that is taken or unfit for a counterexample */
@@ -39,7 +42,8 @@ final class PropertyMethods {
                 throw new BadInput(errorPrefix
                         + "another signature, expected a boolean method without arguments or with a Machine");
             }
-            // Subclasses come first, so an earlier method of the same name is fine if it overrides the current method.
+            // The list has the methods of subclasses first. So an earlier method of the same name may simply override
+            // this method, which is fine.
             Method earlier = methods.putIfAbsent(name, method);
             boolean clashes = earlier != null && !overrides(earlier, method);
             if (!VALID_NAME.matcher(name).matches() || isBuiltIn(name) || clashes) {
@@ -75,6 +79,7 @@ final class PropertyMethods {
                 && !Modifier.isPrivate(inSuperclass.getModifiers());
     }
 
+    /** Whether one of the specification's own properties has this name. */
     private static boolean isBuiltIn(String name) {
         return Invariants.ALL.stream().anyMatch(invariant -> invariant.name().equals(name))
                 || Monitors.DECLARED.stream().anyMatch(monitor -> monitor.name().equals(name));

@@ -20,29 +20,32 @@ import java.util.WeakHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the static fields that a design (the implementation under test) may read, and through which a JUnit test could
- * therefore try to configure it. {@link TestStaticsCheck} then checks that the test has not set them.
+ * Finds the static fields that a design (the implementation under test) may read. A JUnit test could try to configure
+ * the design by setting such a field. That would have no effect, since pagetwin reloads the design's classes in a class
+ * loader of its own. So {@link TestStaticsCheck} checks that the test has set none of these fields.
  */
 final class SettableStatics {
     private SettableStatics() {}
 
     /**
-     * Returns the fields, each with whether it is a cache: a map that the design reads only through
+     * Returns the fields. Each is mapped to true if it is a cache: a map that the design reads only through
      * {@code computeIfAbsent}.
      *
      * @param code the result of searching the design's bytecode for reads of static fields
-     * @param fresh a loader of the design in which nothing has run. The returned fields belong to its classes
-     * @param inspected the classes in which the design has run
+     * @param fresh a new class loader for the design, in which nothing has run. The returned fields belong to its
+     *     classes
+     * @param loadedByDesign the classes that were loaded when pagetwin ran the design earlier, in another class loader
      */
-    static Map<Field, Boolean> find(StaticReads code, ClassLoader fresh, Collection<Class<?>> inspected) {
+    static Map<Field, Boolean> find(StaticReads code, ClassLoader fresh, Collection<Class<?>> loadedByDesign) {
         Map<Field, Boolean> isCacheByField = new TreeMap<>(Comparator.comparing(Field::toString));
         for (StaticReads.Read read : code.reads()) {
+            // A field is a cache only if every read uses it as one.
             staticFieldsOf(read.className(), fresh).stream()
                     .filter(field -> field.getName().equals(read.field()))
                     .forEach(field -> isCacheByField.merge(field, read.asCache(), Boolean::logicalAnd));
         }
-        // Where the reads are not known, take every field that could be a setting.
-        for (String className : unsearchedClasses(code, inspected)) {
+        // The bytecode of some classes, such as libraries, was not searched. Assume that they read all their fields.
+        for (String className : unsearchedClasses(code, loadedByDesign)) {
             staticFieldsOf(className, fresh).stream()
                     .filter(SettableStatics::mayBeSetting)
                     .forEach(field -> isCacheByField.put(field, /* isCache= */ false));
@@ -50,7 +53,7 @@ final class SettableStatics {
         return isCacheByField;
     }
 
-    /** The static fields of a reloaded class, including its inherited fields. */
+    /** Loads a class with the given loader, and returns its static fields, including the inherited ones. */
     private static List<Field> staticFieldsOf(String className, ClassLoader fresh) {
         try {
             return collectStaticFields(Class.forName(className, /* initialize= */ false, fresh), fresh);
@@ -58,7 +61,7 @@ final class SettableStatics {
             // The design meets the same error if it ever uses the class, so it never reads these fields.
             return List.of();
         } finally {
-            // A static initialiser may have used up the budget of work with which endless loops are detected.
+            // The hang detector gives code a budget of work. Renew it, since a static initialiser may have used it up.
             HangDetector.resetBudget();
         }
     }
@@ -85,13 +88,14 @@ final class SettableStatics {
 
     /**
      * The classes that the design uses, but whose code was not searched for reads of static fields: libraries, and
-     * classes that it loads by name. The design may be a nested class, often of the test class. The enclosing class is
-     * left out, since the JVM loads it but none of its code runs.
+     * classes that it loads by name.
+     *
+     * <p>The design is often a nested class of the test class. The JVM then loads the enclosing class too, but none of
+     * its code runs as part of the design. So enclosing classes are left out.
      */
-    private static Set<String> unsearchedClasses(StaticReads code, Collection<Class<?>> inspected) {
+    private static Set<String> unsearchedClasses(StaticReads code, Collection<Class<?>> loadedByDesign) {
         Set<String> names = new TreeSet<>(code.calledClasses());
-
-        inspected.forEach(type -> names.add(type.getName()));
+        loadedByDesign.forEach(type -> names.add(type.getName()));
         for (String searched : code.ownClasses()) {
             names.remove(searched);
             // Also remove the enclosing classes. A nested class is named Outer$Nested.
@@ -101,22 +105,22 @@ final class SettableStatics {
     }
 
     /**
-     * Whether a test could use this field of an unsearched class to configure it. Three kinds of field cannot be
-     * settings: constants, final weak maps (these are caches), and fields with a $ in their name (tools add these).
+     * Whether a test could configure a class through this field. That is assumed for all fields except constants, final
+     * weak maps (these are caches), and fields with a $ in their name (tools add these).
      */
     private static boolean mayBeSetting(Field field) {
-        boolean isCache = ReflectedClasses.read(field, field.getDeclaringClass()) instanceof WeakHashMap;
+        boolean isWeakMap = ReflectedClasses.read(field, field.getDeclaringClass()) instanceof WeakHashMap;
         boolean isAddedByTool = field.getName().contains("$");
         if (isAddedByTool) {
             return false;
         }
-        boolean isConstantOrCache = isFinal(field) && (isCache || holdsOnlyConstants(field));
+        boolean isConstantOrCache = isFinal(field) && (isWeakMap || holdsOnlyConstants(field));
         return !isConstantOrCache;
     }
 
     /**
-     * Whether every object that is reachable from the field is immutable. No test can change such a value, though it
-     * may differ between two loads, as a random salt does.
+     * Whether every object that is reachable from the field is immutable. Such a value may differ between two class
+     * loaders, as a random salt does, but no test can have changed it.
      */
     private static boolean holdsOnlyConstants(Field field) {
         List<Object> parts = new ArrayList<>();

@@ -15,13 +15,20 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.StampedLock;
 
-/** Refuses a design whose static fields change. Every run and every explored state would share them. Thread-safe. */
+/**
+ * Refuses a design whose static fields change. Each run has its own instance of the design, but all runs share the
+ * static fields, so one run would affect another. A search could not save and restore those fields either. Thread-safe.
+ */
 final class StaticStateCheck {
     private final Collection<Class<?>> loadedClasses;
+
+    /** The classes whose static fields are in {@link #initialHashes}. */
     private final Set<Class<?>> watchedClasses = new HashSet<>();
+
+    /** The hash of each static field's contents when its class was first seen. */
     private final Map<Field, Long> initialHashes = new LinkedHashMap<>();
 
-    /** @param loadedClasses the user's classes; a live view, since any hook may load another */
+    /** @param loadedClasses the user's classes. This is a live view, since the design may load more at any time */
     StaticStateCheck(Collection<Class<?>> loadedClasses) {
         this.loadedClasses = loadedClasses;
     }
@@ -29,7 +36,8 @@ final class StaticStateCheck {
     /** @throws Unsupported if a static field has changed since its class was first seen */
     synchronized void requireUnchanged() {
         for (Class<?> type : loadedClasses) {
-            if (watchedClasses.add(type)) {
+            boolean isNewClass = watchedClasses.add(type);
+            if (isNewClass) {
                 ReflectedClasses.staticFields(type).forEach(StaticStateCheck::refuseSharedLocks);
                 ReflectedClasses.staticFields(type).forEach(field -> initialHashes.put(field, hash(field)));
             }
@@ -42,8 +50,9 @@ final class StaticStateCheck {
     }
 
     /**
-     * Refuses a static semaphore, read-write lock or stamped lock. The threads of a search would share it. Such a lock
-     * does not tell its owner, so a wait for another thread would look like a deadlock of the design.
+     * Refuses a static semaphore, read-write lock or stamped lock. The threads of a search would share such a lock, and
+     * pagetwin cannot ask it which thread holds it. So a harmless wait for another thread would look like a deadlock of
+     * the design.
      */
     private static void refuseSharedLocks(Field field) {
         ObjectGraph.walk(field.getDeclaringClass(), field, (place, object) -> {
@@ -57,6 +66,7 @@ final class StaticStateCheck {
         try {
             return ObjectHash.deep(ReflectedClasses.read(field, field.getDeclaringClass()), /* design= */ null);
         } catch (ConcurrentModificationException e) {
+            // Another thread is changing the field's contents right now.
             throw changeError(field);
         }
     }

@@ -17,15 +17,16 @@ import java.util.function.LongSupplier;
 
 /**
  * Drives one instance of a design (the implementation under test) through many swap-outs, and counts the Java objects
- * that the design holds meanwhile. {@link LeakTrial} and {@link OwnAllocatorFinder} use the counts to learn where the
- * design keeps the memory tags (arm64's MTE) of swapped-out pages. The workload does not check that the tags are right.
+ * that the design holds meanwhile. The leak check uses the counts to learn where the design keeps the memory tags of
+ * swapped-out pages. The workload does not check that the tags are right. Objects are counted by {@link Place}, such
+ * as "the values of the map in the field {@code saved}". A <em>census</em> has the counts of all places at one moment.
  *
  * <p>The workload has a kernel of its own, on which it runs {@linkplain #round rounds}. A round has two halves:
  *
  * <ol>
  *   <li>Each page is mapped, given tags, and swapped out.
- *   <li>Each page is released: it takes the path that the {@link WorkloadVariant} names, such as a page fault or a
- *       migration, and is then unmapped.
+ *   <li>Each page is released: it takes a <em>release path</em>, such as a page fault or a migration, and is then
+ *       unmapped. The workload's settings, a {@link WorkloadVariant}, choose that path.
  * </ol>
  */
 final class SwapWorkload {
@@ -94,35 +95,37 @@ final class SwapWorkload {
     /** Swaps consecutive pages out to consecutive slots, and then releases them. */
     Round round(int firstVa, int firstSlot, int pages) {
         int saved = swapOutAll(firstVa, firstSlot, pages);
-        ObjectCensus swapped = census();
+        ObjectCensus allInSwap = census();
         // The callback below adds at most one census. A list is used because a lambda cannot assign a local.
         List<ObjectCensus> resident = new ArrayList<>();
-        releaseAll(firstVa, firstSlot, pages, () -> {
+        Runnable beforeLastMunmap = () -> {
             if (variant.path().swapsIn()) {
                 resident.add(census());
             }
-        });
-        ObjectCensus released = census();
-        return new Round(saved, swapped, resident.isEmpty() ? released : resident.get(0), released);
+        };
+        releaseAll(firstVa, firstSlot, pages, beforeLastMunmap);
+        ObjectCensus allReleased = census();
+        ObjectCensus lastPageResident = resident.isEmpty() ? allReleased : resident.get(0);
+        return new Round(saved, allInSwap, lastPageResident, allReleased);
     }
 
     /** A {@link #round} that counts no objects. */
     void uncountedRound(int firstVa, int firstSlot, int pages) {
         swapOutAll(firstVa, firstSlot, pages);
-        releaseAll(firstVa, firstSlot, pages, () -> {});
+        releaseAll(firstVa, firstSlot, pages, /* beforeLastMunmap= */ () -> {});
     }
 
     /** The first half of a round: swaps the pages out, and returns how many have reached swap. */
     int swapOutAll(int firstVa, int firstSlot, int pages) {
         int saved = 0;
         for (int i = 0; i < pages; i++) {
+            // The stride is 1, or 2 to leave a gap after each page.
             int va = (firstVa + i) * variant.stride();
             int slot = (firstSlot + i) * variant.stride();
-            // locks.inStep runs code while it tracks the design's locks. It needs a long result, so 1 stands for a page
-            // that has reached swap.
+            // Returns the number of pages that have reached swap, since locks.runGuarded needs a long result.
             LongSupplier swapOut = () -> kernel.swapOut(va, slot) ? 1 : 0;
-            // No trylock is made to fail here, even in a variant that fails trylocks. The design might then refuse
-            // to save the page, and a page that never reaches swap tests nothing.
+            // In a variant with a failing trylock, runGuarded tracks the design's locks. But no trylock fails yet: the
+            // design might then refuse to save the page, and a page that never reaches swap tests nothing.
             saved += (int) (variant.hasFailingTrylock() ? locks.runGuarded(swapOut) : swapOut.getAsLong());
         }
         return saved;
@@ -135,20 +138,22 @@ final class SwapWorkload {
             kernel.restartHangDetector();
             int originalVa = (firstVa + i) * variant.stride();
             int slot = (firstSlot + i) * variant.stride();
-            int va = (int) runWithFailingTrylock(originalVa, () -> kernel.followReleasePath(originalVa, slot));
+            // The release path may be mremap, which moves the page to another address.
+            int newVa = (int) runReleaseAction(originalVa, () -> kernel.followReleasePath(originalVa, slot));
             if (i == pages - 1) {
                 beforeLastMunmap.run();
             }
-            runWithFailingTrylock(originalVa, () -> kernel.unmap(va));
+            runReleaseAction(originalVa, () -> kernel.unmap(newVa));
         }
         kernel.finishRelease();
     }
 
     /**
-     * Runs an action of a page's release, and returns the action's result. If the variant makes a trylock fail,
-     * then it fails only for the pages at even addresses. The other pages are released undisturbed.
+     * Runs a part of a page's release, and returns its result. The variant may ask that one of the design's trylock
+     * calls fails, as if another CPU held the lock. That happens only for the pages at even addresses. The other pages
+     * are released undisturbed.
      */
-    private long runWithFailingTrylock(int va, LongSupplier action) {
+    private long runReleaseAction(int va, LongSupplier action) {
         if (!variant.hasFailingTrylock()) {
             return action.getAsLong();
         }

@@ -39,7 +39,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * are never {@code equals}, so the copies are compared by a hash of their contents ({@link PortableHash}).
  */
 public final class TestStaticsCheck {
-    /** For a design that no test has loaded before. */
+    /** Checks nothing. For a design that does not come from a JUnit test. */
     public static final TestStaticsCheck NONE = new TestStaticsCheck(Map.of());
 
     /** For the test's copy of each field, a predicate that accepts the values that count as unset. */
@@ -54,12 +54,13 @@ public final class TestStaticsCheck {
      *
      * @param code the result of searching the design's bytecode for reads of static fields
      * @param test the loader of the classes that the test sees
-     * @param fresh a loader of the design in which nothing has run
-     * @param inspected the classes in which the design has run
+     * @param fresh a new class loader for the design, in which nothing has run
+     * @param inspected the classes that hold the inspected copies, in which the design has run
      * @throws BadInput if a field holds a lambda that a test could replace unnoticed
      */
     public static TestStaticsCheck learnDefaults(
             StaticReads code, ClassLoader test, ClassLoader fresh, Collection<Class<?>> inspected) {
+        // The fresh copy of each field, mapped to true if the design reads the field only through computeIfAbsent.
         Map<Field, Boolean> isCacheByField = SettableStatics.find(code, fresh, inspected);
         Map<Field, Predicate<@Nullable Object>> isUnsetByField = new LinkedHashMap<>();
         isCacheByField.forEach((freshCopy, isCache) -> {
@@ -86,42 +87,44 @@ public final class TestStaticsCheck {
         });
     }
 
-    /** The inspected copy of a fresh field, or the fresh field itself if the design has never loaded its class. */
-    private static Field findInspectedCopy(Field field, Collection<Class<?>> inspected) {
+    /** The inspected copy of a field. If the design has never loaded the field's class, returns the fresh copy. */
+    private static Field findInspectedCopy(Field freshCopy, Collection<Class<?>> inspected) {
         for (Class<?> type : inspected) {
-            if (type.getName().equals(field.getDeclaringClass().getName())) {
-                return copyIn(type.getClassLoader(), field);
+            if (type.getName().equals(freshCopy.getDeclaringClass().getName())) {
+                return copyIn(type.getClassLoader(), freshCopy);
             }
         }
-        return field;
+        return freshCopy;
     }
 
     /**
      * Returns a predicate that accepts the values of a field that count as unset.
      *
-     * @param isCache whether the design has used the field, and only through {@code computeIfAbsent}
+     * @param isUsedCache whether the design has used the field, and only through {@code computeIfAbsent}
      */
     private static Predicate<@Nullable Object> acceptUnsetValues(
-            @Nullable Object freshValue, @Nullable Object inspectedValue, boolean isCache) {
-        // A cache starts empty, and the test may have filled its copy simply by running the design. The two caches may
-        // thus have different keys, so compare them entry by entry.
-        if (isCache && freshValue instanceof Map<?, ?> map && map.isEmpty() && inspectedValue != null) {
-            Map<Long, Long> computed = entryHashes(inspectedValue);
-            return value -> value != null && agreesOnCommonKeys(entryHashes(value), computed);
+            @Nullable Object freshValue, @Nullable Object inspectedValue, boolean isUsedCache) {
+        // A cache starts empty, and the test may have filled its copy simply by running the design. The test's cache
+        // and the inspected cache may thus have different keys, so compare them entry by entry.
+        if (isUsedCache && freshValue instanceof Map<?, ?> map && map.isEmpty() && inspectedValue != null) {
+            Map<Long, Long> inspectedCache = entryHashes(inspectedValue);
+            return value -> value != null && agreesOnCommonKeys(entryHashes(value), inspectedCache);
         }
         List<Long> defaults = List.of(PortableHash.of(freshValue), PortableHash.of(inspectedValue));
         return value -> defaults.contains(PortableHash.of(value));
     }
 
     /**
-     * Compares the test's cache with the cache that the design has filled, on the keys that are in both. A key that
-     * only the test's cache has can be ignored. If the design looked up that key later, it would add an entry to its
-     * own cache. {@link StaticStateCheck} would then refuse the design, because a static field has changed.
+     * Whether the two caches have equal values for the keys that are in both.
+     *
+     * <p>A key that only the test's cache has is safe to ignore. If the reloaded design never looks that key up, its
+     * value does not matter. If it does, it adds an entry to a static map, and {@link StaticStateCheck} refuses any
+     * design that changes a static field.
      */
-    private static boolean agreesOnCommonKeys(Map<Long, Long> testCache, Map<Long, Long> computed) {
+    private static boolean agreesOnCommonKeys(Map<Long, Long> testCache, Map<Long, Long> inspectedCache) {
         for (Map.Entry<Long, Long> entry : testCache.entrySet()) {
-            Long computedValue = computed.get(entry.getKey());
-            if (computedValue != null && !computedValue.equals(entry.getValue())) {
+            Long inspectedValue = inspectedCache.get(entry.getKey());
+            if (inspectedValue != null && !inspectedValue.equals(entry.getValue())) {
                 return false;
             }
         }
@@ -150,7 +153,7 @@ public final class TestStaticsCheck {
 
     /**
      * Refuses a static field of the user's code if it leads to a lambda that a test could replace. {@link PortableHash}
-     * cannot tell two lambdas of the same class apart, so no comparison would show the replacement.
+     * gives the same hash to all lambdas that are written in one class, so no comparison would show the replacement.
      */
     private static void refuseReplaceableLambda(Field field) {
         // The class of a lambda is a hidden class.
@@ -164,8 +167,8 @@ public final class TestStaticsCheck {
     }
 
     /**
-     * The values below a static field that a test could replace: the field's own value unless the field is final, the
-     * contents of mutable containers, and the values of non-final fields in the user's objects.
+     * The values that a static field leads to, and that a test could replace: the field's own value unless the field is
+     * final, the contents of mutable containers, and the values of non-final fields in the user's objects.
      */
     private static List<@Nullable Object> replaceableValues(Field field) {
         List<@Nullable Object> replaceable = new ArrayList<>();

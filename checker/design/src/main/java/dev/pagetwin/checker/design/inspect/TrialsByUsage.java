@@ -9,9 +9,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * The trials of a design, grouped by how each has used one {@link Place}. The trials may disagree: a design may free a
- * page's saved tags on a page fault, and leak them on munmap. {@link LeakRuleLearner} derives the place's
- * {@link ObjectLimit} from these groups.
+ * Combines what all trials of a design have shown about one place, to decide how many Java objects may remain there
+ * before they count as leaked. A {@link Place} is a field of the design or a part of one, such as the values of a map.
+ * A {@linkplain LeakTrial trial} has several rounds, each of which swaps pages out, unmaps them, and counts the objects
+ * that are left.
+ *
+ * <p>The trials take different kernel paths, so they may disagree: a design may free a page's saved tags on a page
+ * fault, and leak them on munmap. This class therefore groups the trials by their {@link PlaceUsage}, which says
+ * whether the objects were freed, reused or leaked.
  */
 final class TrialsByUsage {
     private final Place place;
@@ -25,13 +30,19 @@ final class TrialsByUsage {
     /**
      * Groups the trials by their usage of a place.
      *
-     * <p>One case needs more than a single trial: the place keeps an object for each swap slot that was ever used. That
-     * is a leak if some other trial frees those objects. It is also a leak if the field holds tags, unless the design
-     * never allocates a tag buffer from the kernel: such a design models tags that are stored on the swap device
-     * itself. A field that holds no tags is just a table that is indexed by slot.
+     * <p>A single trial cannot judge a place that keeps an object for each swap slot that was ever used. The first of
+     * these rules that applies decides:
      *
-     * @param rerunWithOtherTags repeats the trial of a variant with other tags. If a field then has other values, the
-     *     field holds tags
+     * <ol>
+     *   <li>If some other trial frees those objects, it is a leak.
+     *   <li>If the design never allocates memory for tags from the kernel, it is no leak. Such a design models tags
+     *       that are stored on the swap device itself.
+     *   <li>If the field holds tags, it is a leak.
+     *   <li>Otherwise it is no leak, but just a table that is indexed by slot.
+     * </ol>
+     *
+     * @param rerunWithOtherTags repeats a trial with the same settings, but with other tags. If a field then has other
+     *     values, the field holds tags
      */
     static TrialsByUsage group(
             Place place, List<LeakTrial> trials, Function<WorkloadVariant, LeakTrial> rerunWithOtherTags) {
@@ -43,8 +54,8 @@ final class TrialsByUsage {
             BooleanSupplier isObjectPerSlotALeak =
                     () -> isEverFreed || (allocatesTagBuffers && holdsTags.getAsBoolean());
             PlaceUsage usage = PlaceUsage.classify(trial, place, isObjectPerSlotALeak);
-            // After a failed trylock the design may free its objects late, which distorts the counts. So keep a trial
-            // with failing trylocks only if it shows a leak.
+            // Some trials make the design's trylocks fail. The design may then free its objects late, which distorts
+            // the counts. So keep such a trial only if it shows a leak.
             if (usage == PlaceUsage.LEAKED || !trial.hasFailingTrylock()) {
                 groups.computeIfAbsent(usage, key -> new ArrayList<>()).add(trial);
             }
@@ -67,24 +78,27 @@ final class TrialsByUsage {
                 .anyMatch(trial -> trial.leftAfterEachRound(place).distinct().count() > 1);
     }
 
-    /** The number of objects that exist before any page is swapped out. These are always allowed. */
+    /** The number of objects before any page is swapped out. The limit is never lower than this. */
     int objectsAtBoot() {
         return allTrials().get(0).atBoot().at(place);
     }
 
-    /** The limit for the place, which some trial must have freed or leaked. */
+    /**
+     * How many objects may remain at the place while swap is empty, and when that limit applies. Call this only if some
+     * trial has freed or leaked the place's objects.
+     */
     ObjectLimit limit() {
         int allowedObjects = has(PlaceUsage.LEAKED) ? fewestLeftByFreeingTrial() : mostLeftByAnyRound();
         boolean keepsObjectsOfResidentPages =
                 freeingTrials().stream().anyMatch(trial -> trial.keepsObjectWhileResident(place));
-        // A trial with failing trylocks is in a group only if it leaks.
+        // A trial with failing trylocks was kept only if it leaked. So any such trial here shows that leak.
         boolean leaksAfterFailedTrylock = allTrials().stream().anyMatch(LeakTrial::hasFailingTrylock);
         return new ObjectLimit(allowedObjects, keepsObjectsOfResidentPages, leaksAfterFailedTrylock);
     }
 
     /**
-     * The size of the legitimate pool that a leaking place may also have. A pool leaves its objects behind in every
-     * trial, whereas a leak adds objects only in some.
+     * The limit for a place that leaks in some trials. The design may also keep a pool there, which is allowed. The
+     * trials that free their objects leave only that pool behind, so their smallest count is taken as the pool's size.
      */
     private int fewestLeftByFreeingTrial() {
         int atBoot = objectsAtBoot();
@@ -95,6 +109,7 @@ final class TrialsByUsage {
                 .orElse(atBoot);
     }
 
+    /** The limit for a place that never leaks: the largest count at boot or after any round of any trial. */
     private int mostLeftByAnyRound() {
         return allTrials().stream()
                 .flatMapToInt(trial -> trial.leftAfterEachRound(place))

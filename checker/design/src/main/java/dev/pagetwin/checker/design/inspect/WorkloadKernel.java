@@ -16,11 +16,13 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
 /**
- * The kernel of a {@link SwapWorkload}. Each method takes a page through a whole kernel path, such as swap-out or
- * migration, by calling the path's steps in order. A step is one atomic part of a path, such as
- * {@code kernel.reclaim.unmap}.
+ * Drives the model's kernel for a {@link SwapWorkload}, which swaps many pages out to see where a design keeps their
+ * tags. The workload runs in rounds. A round swaps its pages out, takes each along a <em>release path</em>, such as a
+ * page fault or a migration, and unmaps it. A {@link WorkloadVariant} chooses that path and the other settings.
  *
- * <p>If a step is not possible, the kernel rejects it and changes nothing, so most results are ignored here.
+ * <p>Each method here takes a page through a whole kernel path by calling the path's steps in order. A step is one
+ * atomic part of a path, such as {@code kernel.reclaim.unmap}. If a step is not possible, the kernel rejects it and
+ * changes nothing, so most results are ignored here.
  */
 final class WorkloadKernel {
     /** The process that owns all pages. */
@@ -55,7 +57,8 @@ final class WorkloadKernel {
         this.variant = variant;
         this.random = new SplittableRandom(seed);
         // The size of the machine. mms counts processes, vas their virtual pages, and offsets the pages of the shmem
-        // file. Order 0 means no large folios, and cont 1 means no contiguous-PTE blocks.
+        // file. The stride is the distance between two pages in use. Order 0 means no large folios, and cont 1 means no
+        // contiguous-PTE blocks.
         Geometry geometry = new Geometry(
                 /* mms= */ 2,
                 /* vas= */ 3 * pages * variant.stride() + 1, // the last address is the target of mremap

@@ -6,15 +6,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The settings of a {@link SwapWorkload}: the kind of memory, the tags of its pages, and the way the pages leave swap.
+ * The settings of a {@link SwapWorkload}, which looks for leaks in a design. The workload swaps many pages out, and
+ * then releases them: each page takes a {@link ReleasePath}, and is unmapped.
  *
  * @param shmem whether the pages belong to a shmem file instead of private anonymous memory
  * @param path what happens to each page after its swap-out
  * @param tags the pattern of the tags of each page
- * @param granules the tag granules of a page
- * @param failingTrylock which of the design's trylock calls fails, as if another CPU held the lock: 1 for the
- *     first call, 2 for the second, or {@link #NO_FAILING_TRYLOCK}. The call fails only while a page at an even address
- *     is released
+ * @param granules the number of tags of a page
+ * @param failingTrylock which of the design's trylock calls fails during a page's release, as if another CPU held the
+ *     lock: 1 for the first call, 2 for the second, or {@link #NO_FAILING_TRYLOCK}. This affects only the pages at even
+ *     addresses
  * @param stride the distance between the slots of two consecutive pages, and between their addresses
  */
 record WorkloadVariant(boolean shmem, ReleasePath path, TagPattern tags, int granules, int failingTrylock, int stride) {
@@ -70,8 +71,9 @@ record WorkloadVariant(boolean shmem, ReleasePath path, TagPattern tags, int gra
 
     /**
      * The variants that every design runs. The two common paths, zap and fault, run with every tag pattern and both
-     * page sizes, in private and in shmem memory. They also run with failing trylocks if the design uses trylocks.
-     * The other paths run only with {@link #incompressible} pages.
+     * page sizes, in private and in shmem memory. The other paths run only with {@link #incompressible} pages.
+     *
+     * @param triesLocks whether the design uses trylocks. If so, zap and fault also run with failing trylocks
      */
     static List<WorkloadVariant> all(boolean triesLocks) {
         Set<WorkloadVariant> variants = new LinkedHashSet<>();

@@ -18,8 +18,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Sorts the entries of a design's hash tables in an order that does not depend on addresses or on the history of the
  * table. An exhaustive search compares saved states byte by byte, so equal tables must be written in the same order.
  *
- * <p>Entries are sorted by a hash of the key's contents. Two keys can have equal contents, such as two buffers with the
- * same tags. Those keys are then sorted by a hash of the paths of references that lead from the design to each key.
+ * <p>Entries are sorted by the key's <em>content hash</em>. But two keys can have equal contents, such as two buffers
+ * with the same tags. Those keys are sorted by their <em>path hash</em>, which covers the chains of references that
+ * lead from the design to the key. For example, one buffer may also be at {@code buffers[0]}, and the other at
+ * {@code buffers[1]}.
  */
 final class EntryOrder {
     private static final int PATH_MULTIPLIER = 31;
@@ -27,8 +29,8 @@ final class EntryOrder {
     private final Object design;
 
     /**
-     * For each object, the sum of the hashes of all paths to it. Computed only when two keys of the current state have
-     * the same content hash.
+     * The path hash of each object of the design: the sum of the hashes of the paths to it. Empty until two keys of the
+     * current state have the same content hash.
      */
     private final Map<Object, Long> pathHashes = new IdentityHashMap<>();
 
@@ -62,38 +64,41 @@ final class EntryOrder {
     }
 
     /**
-     * Walks the design's objects one depth at a time. Within a depth, hashes are only added up, so the result does not
-     * depend on the order in which a table lists its entries.
+     * Fills {@link #pathHashes} by a breadth-first walk from the design, one level at a time. Within a level, hashes
+     * are only added up, so the result does not depend on the order in which a table lists its entries.
      */
     private void computePathHashes() {
         pathHashes.put(design, 0L);
         List<Object> level = List.of(design);
         while (!level.isEmpty()) {
-            Map<Object, Long> reached = new IdentityHashMap<>();
+            // The children of this level's objects, each with the sum of the hashes of the new paths to it.
+            Map<Object, Long> children = new IdentityHashMap<>();
             for (Object parent : level) {
                 long parentHash = pathHashes.getOrDefault(parent, 0L);
+                // The label is a number that tells the parent's references apart, such as an array index.
                 forEachChild(parent, (child, label) -> {
-                    // Skip objects that are not part of the design's state.
                     if (child != null && !ObjectGraph.isOutsideDesignState(child, design)) {
                         // SplittableRandom only serves to mix the bits.
                         long childHash = new SplittableRandom(PATH_MULTIPLIER * parentHash + label).nextLong();
-                        reached.merge(child, childHash, Long::sum);
+                        children.merge(child, childHash, Long::sum);
                     }
                 });
             }
-            List<Object> next = new ArrayList<>(reached.keySet());
-            next.removeIf(pathHashes::containsKey);
-            reached.forEach((child, hash) -> pathHashes.merge(child, hash, Long::sum));
-            level = next;
+            // The next level has only the children that were not seen before. But every child gets its new paths added.
+            List<Object> nextLevel = new ArrayList<>(children.keySet());
+            nextLevel.removeIf(pathHashes::containsKey);
+            children.forEach((child, hash) -> pathHashes.merge(child, hash, Long::sum));
+            level = nextLevel;
         }
     }
 
     /**
      * Visits each object that the parent refers to, with a label: a number that identifies the reference. Usually the
      * label is the child's position. A hash table has no stable positions. There, a value is labelled with the hash of
-     * its key, and a key with the inverted hash of its value.
+     * its key, and a key with the hash of its value. The key's label is inverted, to tell keys from values.
      */
     private void forEachChild(Object parent, ObjLongConsumer<@Nullable Object> visitor) {
+        // An array of one element, since the lambdas cannot assign a local variable.
         long[] position = {0};
         if (HashTableSerializer.isUnordered(parent.getClass())) {
             for (TableEntry entry : TableEntry.entriesOf(parent)) {

@@ -110,7 +110,8 @@ final class ExactKryo extends Kryo {
         setRegistrationRequired(false);
         // Do not rely on declared type arguments: write the actual class of each element.
         setOptimizedGenerics(false);
-        // The design's fields are written one by one, and may share objects. So keep the references between fields.
+        // The design's fields are written by separate calls, and may share objects. So Kryo must remember the objects
+        // that it has seen from one call to the next.
         setAutoReset(false);
         setClassLoader(
                 Objects.requireNonNullElse(design.getClass().getClassLoader(), ClassLoader.getSystemClassLoader()));
@@ -168,7 +169,7 @@ final class ExactKryo extends Kryo {
                     ExactKryo::readReentrantLock);
         }
         if (type == StampedLock.class) {
-            // There is nothing to save, since the state is saved between calls of the design, when no lock may be held.
+            // There is nothing to save. A state is saved only between two steps, when the design holds no lock.
             return serializer((Output out, StampedLock lock) -> {}, in -> new StampedLock());
         }
         if (COPIED_BY_JAVA.contains(type)) {
@@ -180,8 +181,9 @@ final class ExactKryo extends Kryo {
         if (ReflectedClasses.hasOnlyReadableFields(type) && LibraryCollectionSerializer.covers(type)) {
             return libraryCollections;
         }
-        // An ordinary class is copied field by field. A library's iterator or sublist is refused: the copy of its
-        // collection loses the count of modifications (modCount), so it would report a concurrent modification.
+        // An ordinary class is copied field by field. A library's iterator or sublist is refused. It remembers its
+        // collection's count of modifications (modCount), which is not copied. So after a load it would throw a
+        // ConcurrentModificationException.
         if (ReflectedClasses.hasOnlyReadableFields(type) && !LibraryCollectionSerializer.isFailFastView(type)) {
             FieldSerializer.FieldSerializerConfig config = new FieldSerializer.FieldSerializerConfig();
             config.setSerializeTransient(true);

@@ -26,9 +26,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * fields. An exhaustive search needs this to return to earlier states, if the design has no {@code save} and
  * {@code load} of its own. {@link ExactKryo} does the serialisation. Not thread-safe.
  *
- * <p>Some objects must keep their identity, and are not copied: the design itself, the kernel's services, static
- * constants, and lambdas without state. These are called shared. Before each save or load, Kryo is told that it has
- * already seen them, so it writes only their numbers.
+ * <p>Some objects must keep their identity, and are not copied: the design itself, the kernel's objects that the design
+ * calls, static constants, and lambdas without state. These are called <em>shared</em>. When Kryo meets an object for
+ * the second time, it writes only the object's number. So before each save or load, Kryo is told that it has already
+ * met the shared objects.
  */
 public final class FieldCopier {
     private final DesignHooks design;
@@ -45,10 +46,12 @@ public final class FieldCopier {
     /**
      * Creates the copier of a design that has just booted.
      *
-     * @param services what the kernel has attached to the design
+     * @param fields the fields to save and load
+     * @param tagAllocator the kernel's allocator of the byte arrays in which a design saves tags
+     * @param services the kernel's objects that the design was given at boot
      * @param classes the user's classes, whose constants the design may compare by identity
      */
-    @SuppressWarnings("nullness:method.invocation") // the fields are set first
+    @SuppressWarnings("nullness:method.invocation") // the fields are assigned before any method is called
     public FieldCopier(
             DesignHooks design,
             List<Field> fields,
@@ -111,18 +114,27 @@ public final class FieldCopier {
                         .allMatch(field -> isSharedOrValue(ReflectedClasses.read(field, object)));
     }
 
-    /** Looks into a JDK comparator by serialising it, since its fields cannot be read. */
+    /**
+     * Whether a JDK comparator captures only shared objects, values and stateless lambdas. Reflection cannot read its
+     * fields. So this method serialises the comparator, and looks at each object that is written.
+     */
     private boolean capturesNoState(Object comparator) {
         List<Object> parts = new ArrayList<>();
         JdkInternals.serialize(comparator, parts::add);
+        // Ignore the JDK's own wrappers, such as the array that holds a lambda's captured values.
         parts.removeIf(StatelessFunctionSerializer::onlyLinksOtherParts);
         return parts.stream().allMatch(part -> isSharedOrValue(part) || isStatelessLambda(part));
     }
 
-    /** @throws Unsupported if a field holds something that cannot be copied exactly */
+    /**
+     * Returns the current values of the fields. Equal states give equal arrays.
+     *
+     * @throws Unsupported if a field holds something that cannot be copied exactly
+     */
     public long[] save() {
-        // Writing a library's collection may make it cache a view, such as its key set, which changes its fields. So
-        // write again until no new view appears. Only then do equal states give equal bytes.
+        // Writing a library's collection may make it create a view, such as its key set, and cache that in a field. A
+        // second write would then give other bytes. A view is itself a collection, so write again until the number of
+        // collections stops growing.
         int previousCollections = 0;
         int collections = writeFields();
         while (collections > previousCollections) {
@@ -137,11 +149,12 @@ public final class FieldCopier {
         return words;
     }
 
-    /** Writes the fields, and returns how many collections of libraries they hold. */
+    /** Writes the fields to {@link #out}, and returns how many collections of third-party libraries they hold. */
     @SuppressWarnings("nullness:argument") // Kryo writes null too
     private int writeFields() {
         kryo.reset();
         out.reset();
+        // Tell Kryo that it has already written the shared objects.
         shared.forEach(kryo.getReferenceResolver()::addWrittenObject);
         int collections = 0;
         for (Field field : fields) {
@@ -162,6 +175,7 @@ public final class FieldCopier {
      */
     public void load(long[] words) {
         kryo.reset();
+        // Tell Kryo that it has already read the shared objects.
         ReferenceResolver references = kryo.getReferenceResolver();
         shared.forEach(object -> references.setReadObject(references.nextReadId(object.getClass()), object));
         ByteBuffer bytes = ByteBuffer.allocate(words.length * Long.BYTES);
@@ -179,8 +193,9 @@ public final class FieldCopier {
 
     private static Unsupported uncopyable(Field field, Throwable e) {
         Throwable failure = CaughtExceptions.findRealFailure(e);
-        String found = failure instanceof Error ? ThrowSites.describe(failure) : String.valueOf(failure.getMessage());
+        // An exception's message says what cannot be copied, such as "a java.util.WeakHashMap".
+        String cause = failure instanceof Error ? ThrowSites.describe(failure) : String.valueOf(failure.getMessage());
         return new Unsupported(field.getDeclaringClass().getName() + "." + field.getName() + ": cannot copy "
-                + found.lines().findFirst().orElse("") + "; implement canSave, save and load, or test at random");
+                + cause.lines().findFirst().orElse("") + "; implement canSave, save and load, or test at random");
     }
 }

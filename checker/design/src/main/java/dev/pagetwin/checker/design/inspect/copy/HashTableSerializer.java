@@ -75,6 +75,7 @@ final class HashTableSerializer extends Serializer<Object> {
         return readEclipseTable(kryo, in, eclipseTableOf(type));
     }
 
+    /** The adapter through which a table class of Eclipse Collections is created and filled. */
     private static EclipseTable eclipseTableOf(Class<?> type) {
         EclipseTable table = EclipseTable.forClass(type);
         if (table == null) {
@@ -94,7 +95,7 @@ final class HashTableSerializer extends Serializer<Object> {
     }
 
     /**
-     * Whether a lookup moves an entry to the end of the map. There is no getter for this, so it is tried on a clone.
+     * Whether a lookup moves an entry to the end of the map. There is no getter for this, so try a lookup on a clone.
      */
     private static boolean isAccessOrdered(LinkedHashMap<Object, Object> map) {
         Map<Object, Object> clone = (Map<Object, Object>) map.clone();
@@ -118,6 +119,7 @@ final class HashTableSerializer extends Serializer<Object> {
         Map<Object, Object> map = type.equals(LinkedHashMap.class)
                 ? new LinkedHashMap<>(DEFAULT_CAPACITY, DEFAULT_LOAD_FACTOR, /* accessOrder= */ in.readBoolean())
                 : kryo.newInstance(type);
+        // Register the map before its entries are read, since an entry may refer back to it.
         kryo.reference(map);
         for (int remaining = in.readVarInt(/* optimizePositive= */ true); remaining > 0; remaining--) {
             map.put(kryo.readClassAndObject(in), kryo.readClassAndObject(in));
@@ -144,18 +146,18 @@ final class HashTableSerializer extends Serializer<Object> {
      * Writes a hash table of Eclipse Collections: first its custom hash function, if it has one, and then its entries.
      */
     @SuppressWarnings("nullness:argument") // Kryo writes null too
-    private void writeEclipseTable(Kryo kryo, Output out, EclipseTable type, Object table) {
-        kryo.writeClassAndObject(out, type.hashingStrategy(table));
+    private void writeEclipseTable(Kryo kryo, Output out, EclipseTable tableKind, Object table) {
+        kryo.writeClassAndObject(out, tableKind.hashingStrategy(table));
         writeEntries(kryo, out, entryOrder.sorted(table));
     }
 
-    private Object readEclipseTable(Kryo kryo, Input in, EclipseTable type) {
+    private Object readEclipseTable(Kryo kryo, Input in, EclipseTable tableKind) {
         Object hashingStrategy = kryo.readClassAndObject(in);
-        Object table = type.create(hashingStrategy);
+        Object table = tableKind.create(hashingStrategy);
         // Register the table before its entries are read, since an entry may refer back to it.
         kryo.reference(table);
         for (int remaining = in.readVarInt(/* optimizePositive= */ true); remaining > 0; remaining--) {
-            type.add(table, new TableEntry(kryo.readClassAndObject(in), kryo.readClassAndObject(in)));
+            tableKind.add(table, new TableEntry(kryo.readClassAndObject(in), kryo.readClassAndObject(in)));
         }
         return table;
     }

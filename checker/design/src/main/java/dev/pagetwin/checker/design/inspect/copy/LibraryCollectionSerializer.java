@@ -27,8 +27,8 @@ import java.util.Set;
  *   <li>A copied hash table keeps each key in its old bucket. The bucket is wrong if the key's copy has another hash
  *       code, as with identity hash codes. So the caller must call {@link #verifyLookups} after each write or read.
  *   <li>Many collections count their modifications in a field {@code modCount}, so that a fail-fast iterator can throw
- *       {@code ConcurrentModificationException}. That field is not copied: it only grows, so no saved state would ever
- *       equal an earlier one.
+ *       {@code ConcurrentModificationException}. That field is not copied. It only grows, so an exhaustive search would
+ *       never recognise a state that it has seen before.
  * </ul>
  */
 final class LibraryCollectionSerializer extends Serializer<Object> {
@@ -129,8 +129,8 @@ final class LibraryCollectionSerializer extends Serializer<Object> {
 
     /**
      * Iterates over a collection, only for the side effect: a map may create its entry set at the first iteration, and
-     * cache it in a field. pagetwin's leak check iterates over the design's collections too. Without this call, the
-     * saved fields of equal collections would differ by whether the leak check has already run.
+     * cache it in a field. pagetwin's leak check causes the same side effect, since it iterates over the design's
+     * collections. Without this call, a collection would be saved differently before and after a leak check.
      */
     private static void createCachedViews(Object collection) {
         DirectReferences.forEach(collection, (label, child) -> {});

@@ -17,10 +17,10 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
  */
 public final class ReadWriteLockSerializer extends Serializer<Object> {
     /**
-     * The lock of each half, for the locks saved so far. A half has no getter for its lock, so it can be saved only
-     * after it.
+     * Maps the two halves of each lock that was saved so far to the whole lock. A half has no getter for its whole
+     * lock. So a half can be saved only if its whole lock was saved first.
      */
-    private final Map<Object, ReentrantReadWriteLock> byHalf = new IdentityHashMap<>();
+    private final Map<Object, ReentrantReadWriteLock> wholeByHalf = new IdentityHashMap<>();
 
     /** Whether the class is a read-write lock, or a part of one. */
     public static boolean covers(Class<?> type) {
@@ -29,21 +29,22 @@ public final class ReadWriteLockSerializer extends Serializer<Object> {
 
     /** Forgets the locks of the last save. */
     void reset() {
-        byHalf.clear();
+        wholeByHalf.clear();
     }
 
     /** @throws KryoException for a half whose lock was not saved before it */
     @Override
     public void write(Kryo kryo, Output out, Object object) {
         if (object instanceof ReentrantReadWriteLock lock) {
-            byHalf.put(lock.writeLock(), lock);
-            byHalf.put(lock.readLock(), lock);
+            wholeByHalf.put(lock.writeLock(), lock);
+            wholeByHalf.put(lock.readLock(), lock);
             out.writeInt(lock.getWriteHoldCount());
             out.writeInt(lock.getReadHoldCount());
             return;
         }
-        ReentrantReadWriteLock whole = byHalf.get(object);
+        ReentrantReadWriteLock whole = wholeByHalf.get(object);
         if (whole == null) {
+            // The caller puts "cannot copy" before this message.
             throw new KryoException("a " + object.getClass().getName());
         }
         kryo.writeObject(out, whole);
@@ -56,6 +57,7 @@ public final class ReadWriteLockSerializer extends Serializer<Object> {
             return type == ReentrantReadWriteLock.ReadLock.class ? whole.readLock() : whole.writeLock();
         }
         ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
+        // Take each half as often as it was held. The counts come in the order in which write() has written them.
         for (Lock half : List.of(lock.writeLock(), lock.readLock())) {
             for (int holds = in.readInt(); holds > 0; holds--) {
                 half.lock();

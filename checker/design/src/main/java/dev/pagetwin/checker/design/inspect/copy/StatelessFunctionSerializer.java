@@ -23,11 +23,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The Kryo serializer for objects that cannot be copied, but have no state and so need no copy: loggers, and lambdas
- * or JDK comparators that capture only constants.
+ * or JDK comparators that capture only constants. This class calls all of them functions. It is used when an exhaustive
+ * search saves and loads the state of a design.
  *
- * <p>A save writes a name that is derived from the object's class and what it has captured, and puts the object into a
- * table under that name. A load takes it from the table, so it works only in the same process. {@link FieldCopier}
- * already shares the lambdas that exist at boot. This class handles the lambdas that a design creates later.
+ * <p>A save derives a name from the function's class and captured values, writes that name, and puts the function into
+ * a table under it. A load takes the function from the table, so it works only in the same process. This is needed only
+ * for lambdas that a design creates after boot, since {@link FieldCopier} handles the earlier ones.
  */
 final class StatelessFunctionSerializer extends Serializer<Object> {
     /** The table from names to objects, with a separate table for each design class. */
@@ -53,11 +54,13 @@ final class StatelessFunctionSerializer extends Serializer<Object> {
         return ReflectedClasses.isJdk(type) && Comparator.class.isAssignableFrom(type) && !type.isEnum();
     }
 
-    /** Whether the class is a lambda from outside the JDK, or an ordinary class without any state. */
+    /** Whether the class is from outside the JDK, and is a lambda or an ordinary class without any fields. */
     private static boolean isLambdaOrFieldless(Class<?> type) {
-        return !ReflectedClasses.isJdk(type)
-                && (type.isHidden()
-                        || (ReflectedClasses.fields(type).isEmpty() && ReflectedClasses.hasOnlyReadableFields(type)));
+        if (ReflectedClasses.isJdk(type)) {
+            return false;
+        }
+        boolean isLambda = type.isHidden();
+        return isLambda || (ReflectedClasses.fields(type).isEmpty() && ReflectedClasses.hasOnlyReadableFields(type));
     }
 
     /** @throws KryoException if the function has state */
@@ -98,9 +101,12 @@ final class StatelessFunctionSerializer extends Serializer<Object> {
         if (Loggers.isLogger(type)) {
             parts.add(Loggers.name(object));
         } else if (isLambdaOrFieldless(type)) {
+            // The fields of a lambda hold what it has captured.
             ReflectedClasses.fields(type)
                     .forEach(field -> parts.add(contentName(ReflectedClasses.read(field, object))));
         } else if (covers(type) && object instanceof Serializable) {
+            // A comparator or lambda of the JDK, whose fields reflection cannot read. Serialise it instead: the
+            // callback gets each object inside it, and the bytes show how those objects are nested.
             byte[] structure = JdkInternals.serialize(object, part -> {
                 if (!onlyLinksOtherParts(part)) {
                     parts.add(contentName(part));
@@ -110,11 +116,15 @@ final class StatelessFunctionSerializer extends Serializer<Object> {
         } else {
             throw new KryoException("a lambda with state");
         }
+        // The UUID only serves as a short hash of the class and the parts.
         return UUID.nameUUIDFromBytes((type.getName() + parts).getBytes(StandardCharsets.UTF_8))
                 .toString();
     }
 
-    /** Whether a part of a serialised JDK comparator only links other parts. */
+    /**
+     * Whether an object inside a serialised JDK comparator is only a wrapper around other objects. The wrappers are the
+     * serialised form of a lambda, the array of its captured values, and a nested JDK comparator.
+     */
     static boolean onlyLinksOtherParts(Object part) {
         return part instanceof SerializedLambda
                 || part.getClass() == Object[].class
