@@ -25,10 +25,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Counts what one jqwik property has tested, and compares that with what it should have tested.
  *
- * <p>A <em>run</em> is one sequence of kernel steps. It is either a chain of actions that jqwik has drawn, or a
- * sequence that pagetwin's own random search has generated ({@link SearchRunExecutor}). A <em>try</em> is one call of
- * the property's method by jqwik. A design is the implementation under test, and a preset is a named size of the model.
- * The class is used in three phases:
+ * <p>A property tests a <em>design</em> (the implementation under test) in many <em>runs</em>. A run is one sequence of
+ * kernel steps. It is either a chain of actions that jqwik has drawn, or a sequence that pagetwin's own random search
+ * has generated ({@link SearchRunExecutor}). Each run takes place in a <em>preset</em>, which is a named size of the
+ * modelled machine.
+ *
+ * <p>The class is used in three phases:
  *
  * <ol>
  *   <li>Before the runs, {@link TestSetup} states the {@link #requirements}: presets, operations and designs to cover.
@@ -39,12 +41,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class ChainStatistics {
     /**
-     * The statistics of the property that this thread runs. Chains reach them through {@link #current}, whereas jqwik's
-     * lifecycle hooks use {@link #ofProperty}.
+     * The statistics of the property that this thread runs. jqwik's lifecycle hooks get the object from
+     * {@link #ofProperty}. {@link CounterexampleHook} also stores it here, where the runs find it with {@link
+     * #current}.
      */
     static final ThreadLocal<@Nullable ChainStatistics> CURRENT = new ThreadLocal<>();
 
-    /** The name under which jqwik's table counts all rejected steps. */
+    /** The name under which jqwik's statistics count all rejected steps. A step is rejected if it is not possible. */
     private static final String REJECTED = "(rejected)";
 
     private final CoverageRequirements requirements = new CoverageRequirements();
@@ -74,7 +77,7 @@ final class ChainStatistics {
     /** The directory for the report of a failure. */
     private Path reports = FailureReport.DEFAULT_DIRECTORY;
 
-    /** The statistics of the running property, which its hooks share. */
+    /** The statistics of the running property, from the store that jqwik's lifecycle hooks share. */
     static ChainStatistics ofProperty() {
         return Store.getOrCreate(ChainStatistics.class, Lifespan.PROPERTY, ChainStatistics::new)
                 .get();
@@ -104,8 +107,8 @@ final class ChainStatistics {
     }
 
     /**
-     * Notes that the property itself has failed. The test may still pass, if a jqwik lifecycle hook expects the
-     * failure.
+     * Notes that the property has failed. A test may expect that failure, and turn it into a PASS with a jqwik
+     * lifecycle hook. {@link #textOfPass} then reports the expected failure.
      */
     void recordPropertyFailure() {
         hasFailed = true;
@@ -142,16 +145,18 @@ final class ChainStatistics {
     }
 
     /**
-     * Records how a run has ended. The twin holds the run's specification and design. A run that has found a bug gets a
-     * note, since the property may catch the error and pass nevertheless.
+     * Records how a run has ended. A run that has found a bug gets a note, since the property may catch the error and
+     * pass nevertheless.
+     *
+     * @param twin the specification and the design, in their states at the end of the run
      */
     void recordRunEnd(Twin twin) {
         boolean hasFoundBug = twin.divergence() != null;
         if (hasFoundBug) {
             notes.add("the " + unit + "s found a bug, which the test catches");
         } else if (!Cleanup.leftOver(twin.machine()).isEmpty()) {
-            // A run ends by reading back and freeing all pages. Some pages are left, because the user has excluded
-            // operations that this needs.
+            // A run should end by reading back and freeing all pages. Here some pages are left, because the user has
+            // excluded operations that are needed to free them.
             addUntested("reading back and freeing some pages, which the restrictions prevent");
         }
     }
@@ -161,15 +166,17 @@ final class ChainStatistics {
     }
 
     /**
-     * Gives the counts to jqwik's statistics. {@code Statistics.label} creates a table of counts, and is called only
-     * together with a value to count. jqwik throws for an empty table, and that error would hide the property's
-     * failure.
+     * Gives the counts to jqwik's statistics.
+     *
+     * <p>{@code Statistics.label} creates a table of counts. If a table stays empty, jqwik throws an error, which would
+     * hide the property's own failure. So {@code label} is called inside the loops, only when there is a value to
+     * count.
      */
     void publishToJqwik() {
         presetOfEachRun.forEach(
                 preset -> Statistics.label(LockstepChains.PRESETS).collect(preset));
         total().operations().forEach((operation, counts) -> {
-            // A call that returns an error, such as ENOMEM, has taken effect. A rejected step was not possible at all.
+            // failed() counts the steps that returned an error, such as ENOMEM. Those steps have taken effect too.
             collect(operation, counts.taken() + counts.failed());
             collect(REJECTED, counts.rejections());
         });
@@ -193,7 +200,7 @@ final class ChainStatistics {
         return requirements.findGaps(unit, presetOfEachRun, effective, stepsByDesign);
     }
 
-    /** The operations that have at least once succeeded, or returned an error such as ENOMEM, and not been rejected. */
+    /** The operations that have taken effect at least once: they succeeded, or returned an error such as ENOMEM. */
     private Set<String> effectiveOperations() {
         Set<String> effective = new HashSet<>();
         total().operations().forEach((name, counts) -> {
@@ -218,16 +225,17 @@ final class ChainStatistics {
         Coverage coverage = total();
         List<String> notTested = new ArrayList<>(notTestedItems);
         List<String> remarks = new ArrayList<>(notes);
+        // A design may have been loaded several times. Its first copy speaks for all copies.
         for (CoverageRequirements.LoadedCopies copies : requirements.designs()) {
             Design first = copies.first();
-            // The caveats of a PASS, such as leaks that the checks cannot rule out.
+            // The parts of the design that could not be checked.
             notTested.addAll(first.notTestedRemarks());
             if (first instanceof UserDesign userDesign) {
                 copies.mergeLineCoverageInto(userDesign);
                 remarks.addAll(userDesign.lineCoverage().notes());
             }
         }
-        // Notes on violated rules that only ask for a human review, and do not fail a run.
+        // Some of pagetwin's rules do not fail a run when they are broken. They only ask a human to review the design.
         remarks.addAll(coverage.reviewNotes());
         // differing() lists the operations in which the design behaved correctly, but not like pagetwin's reference
         // implementation.
@@ -244,7 +252,7 @@ final class ChainStatistics {
         return String.join("; ", parts);
     }
 
-    /** The further lines that a property with {@code @StatisticsReport} prints. */
+    /** The details of what was tested, which only a property with {@code @StatisticsReport} prints. */
     List<String> detailLines() {
         List<String> lines = new ArrayList<>(detailLines);
         requirements.designs().forEach(copies -> lines.addAll(copies.first().notes()));

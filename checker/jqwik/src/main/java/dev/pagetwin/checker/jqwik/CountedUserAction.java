@@ -7,7 +7,10 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.state.Action;
 import net.jqwik.api.state.Transformer;
 
-/** An action that a user has added. It counts its runs, since jqwik says nothing of an action that it never picks. */
+/**
+ * Wraps a jqwik action that a user has added to pagetwin's random chains, and counts how often the action runs. jqwik
+ * does not warn if it never picks an action. With the count, pagetwin can fail the test in that case.
+ */
 abstract class CountedUserAction implements Action<Twin> {
     private final String name;
     private final Action<Twin> action;
@@ -19,8 +22,9 @@ abstract class CountedUserAction implements Action<Twin> {
     }
 
     /**
-     * Wraps an action. The wrapper is state-dependent or independent just as the action is, since jqwik shrinks the two
-     * kinds differently.
+     * Wraps an action. jqwik has two kinds of action: a {@code Dependent} action looks at the current state to decide
+     * what to do, and an {@code Independent} action does not. jqwik shrinks the two kinds differently, so the wrapper
+     * is of the same kind as the action.
      *
      * @throws BadInput if the action is of neither kind
      */
@@ -47,7 +51,10 @@ abstract class CountedUserAction implements Action<Twin> {
         return action.precondition(twin);
     }
 
-    /** Counts a drawn transformer as a run: jqwik applies each one that it draws, except {@link Transformer#noop}. */
+    /**
+     * Counts one run, and returns its argument unchanged. A transformer is the code that jqwik draws from an action and
+     * then applies to the state. jqwik skips a {@link Transformer#noop}, so a no-op is not counted.
+     */
     Transformer<Twin> count(Transformer<Twin> drawn) {
         if (!drawn.equals(Transformer.noop())) {
             runs.incrementAndGet();

@@ -38,17 +38,19 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A jqwik hook that post-processes the result of each property. jqwik loads it as a service, so a test need not name
- * it. A property tests a <em>design</em> (the implementation under test) against the specification. It does so with
- * <em>chains</em>, which are random sequences of actions. Each action takes one or more kernel <em>steps</em>.
+ * A jqwik hook that post-processes the result of each property. jqwik finds the hook with {@code ServiceLoader}, so a
+ * test need not name it.
+ *
+ * <p>A property tests a <em>design</em> (the implementation under test) against the specification. It does so with
+ * <em>chains</em>, which are random sequences of actions. Each action takes one or more kernel <em>steps</em>, which
+ * the code calls {@link Op}s. A disagreement between design and specification is a <em>divergence</em>.
  *
  * <ul>
  *   <li>If the property has passed but has tested too little (see {@link ChainStatistics#unmetRequirements}), the hook
  *       fails it.
- *   <li>If the property has failed with a divergence, a disagreement between design and specification, jqwik has
- *       already shrunk the chain by removing actions. The hook minimises it further by removing single steps. Then it
- *       writes the remaining steps to a counterexample file, and replaces the property's error by an error that names
- *       the file.
+ *   <li>If the property has failed with a divergence, jqwik has already shrunk the chain by removing actions. The hook
+ *       minimises the chain further by removing single steps. Then it writes the remaining steps to a counterexample
+ *       file, and replaces the property's error by an error that names the file.
  * </ul>
  */
 @API(status = API.Status.INTERNAL, since = "1.0")
@@ -64,7 +66,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
             return failIfTooLittleWasTested(result, statistics);
         }
         Throwable thrown = result.throwable().orElse(null);
-        // pagetwin could not shorten this failure, so report it as it is.
+        // pagetwin has already tried to shorten this failure, without success. Report it as it is.
         if (thrown instanceof UnshrunkFailure failure) {
             return result.mapToFailed(new JunitCheck(context.label(), statistics.reports()).errorOf(failure));
         }
@@ -96,7 +98,10 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return result.mapToFailed(String.join(System.lineSeparator(), message));
     }
 
-    /** Records, after each call of the property's method (a try), which of its chains were run. */
+    /**
+     * Runs one try, which is one call of the property's method. Then records which of the chains among the parameters
+     * the method has run. A chain on which {@code run()} is never called tests nothing, and will fail the property.
+     */
     @Override
     public TryExecutionResult aroundTry(TryLifecycleContext context, TryExecutor aTry, List<Object> parameters) {
         TryExecutionResult result = aTry.execute(parameters);
@@ -111,13 +116,15 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         Throwable thrown = result.throwable().orElse(null);
         // Search the causes of the error. The set guards against a cycle of causes.
         Set<Throwable> seen = new HashSet<>();
-        for (Throwable cause = thrown; cause != null && seen.add(cause); cause = cause.getCause()) {
+        for (Throwable cause = thrown; cause != null && !seen.contains(cause); cause = cause.getCause()) {
             if (cause instanceof DivergenceError error) {
                 return error;
             }
+            seen.add(cause);
         }
-        // An assertion library may have thrown its own error, which keeps only the text of the DivergenceError. So ask
-        // the chains among the parameters of the failing try. Prefer the shrunk parameters.
+        // An assertion library may have thrown its own error, which keeps only the text of the DivergenceError. But a
+        // chain remembers its divergence, and jqwik keeps the failing parameters as a "sample". So look for a chain in
+        // the shrunk sample, or in the original sample if jqwik has not shrunk it.
         Optional<FalsifiedSample> sample =
                 result.shrunkSample().map(FalsifiedSample.class::cast).or(result::originalSample);
         for (Object parameter : sample.map(FalsifiedSample::parameters).orElse(List.of())) {
@@ -129,12 +136,14 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
     }
 
     /**
-     * Minimises the failing steps, writes the counterexample, and returns the error to show. The steps must fail on a
-     * freshly loaded design both before and after they are minimised, or else the file would not replay.
+     * Minimises the failing steps, writes the counterexample, and returns the error to show. A counterexample is useful
+     * only if it fails when it is replayed. So the steps are replayed on a freshly loaded design, once before and once
+     * after they are minimised. Unless both replays fail as expected, no file is written.
      *
      * @param name the class and method of the property
      */
     private static AssertionError minimiseAndReport(DivergenceError error, String name, long seed) {
+        // The setup has the design, the preset (the size of the modelled machine) and the test's options.
         ChainSetup setup = error.setup;
         // The identity of a failure tells whether a later run fails in the same way.
         FailureIdentity failure = FailureIdentity.of(error.divergence);
@@ -142,12 +151,13 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
             if (!reproduces(setup, error.ops, failure)) {
                 return notReproduced(error);
             }
+            // Minimising may take long, and the heartbeat prints its progress.
             Heartbeat progress = Heartbeat.afterFailure("minimising the failure of " + name);
             RandomSearch.FailingRun found = new RandomSearch.FailingRun(setup.preset(), error.ops, error.divergence);
-            // The minimiser may use the operations that the test allows, and also any step of the failing run. The
-            // user's own actions may have taken steps that the test's restrictions forbid.
+            // The minimiser may use the steps that the test allows. But the user's own actions may have taken other
+            // steps, so it may also use any step of the failing run.
             Predicate<Op> allowed = setup.allowed().or(Set.copyOf(error.ops)::contains);
-            // Minimise the steps. The result may also have a smaller machine (its bounds).
+            // Minimise the steps. The minimiser may also make the machine smaller, and cex.bounds() is the new size.
             Counterexample cex = new RandomFailureShrinker(seed, progress)
                     .shrinkJqwikFailure(setup.design(), setup.compare(), found, allowed);
             ChainSetup minimised = setup.withPreset(setup.preset().withBounds(cex.bounds()));
@@ -206,14 +216,15 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
      */
     private static AssertionError reportReferenceBug(DivergenceError error, ReferenceBug bug, String name, long seed) {
         ChainSetup setup = error.setup;
-        ChainSetup reference = new ChainSetup(
+        ChainSetup referenceSetup = new ChainSetup(
                 Designs.reference(),
                 setup.preset().withBounds(bug.bounds()),
                 Compare.STATE,
                 setup.allowed(),
                 setup.reports());
-        AssertionError report = minimiseAndReport(
-                new DivergenceError(reference, bug.run().ops(), bug.run().failure(), error.actions), name, seed);
+        DivergenceError referenceError =
+                new DivergenceError(referenceSetup, bug.run().ops(), bug.run().failure(), error.actions);
+        AssertionError report = minimiseAndReport(referenceError, name, seed);
         return new AssertionError(bug.getMessage() + System.lineSeparator() + report.getMessage(), report.getCause());
     }
 
@@ -230,8 +241,8 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
     }
 
     /**
-     * Places this hook closer to the property than the user's jqwik hooks, so that those hooks see the minimised
-     * failure.
+     * Makes this hook run inside the user's own jqwik hooks, so that those hooks see the minimised failure. jqwik nests
+     * hooks by this number: the higher the number, the closer a hook is to the property.
      */
     @Override
     public int aroundPropertyProximity() {

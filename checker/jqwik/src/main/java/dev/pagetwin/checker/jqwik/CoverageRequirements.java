@@ -18,9 +18,15 @@ import java.util.stream.Collectors;
 import net.jqwik.api.state.ActionChain.RunningState;
 
 /**
- * What one jqwik property must have tested in order to pass: presets (named sizes of the model), operations, designs
- * (implementations under test), and the user's own actions. A <em>gap</em> is an unmet requirement, which fails the
- * property. A <em>try</em> is one call of the property's method by jqwik.
+ * Lists what one jqwik property must have tested in order to pass. An unmet requirement is called a <em>gap</em>, and
+ * fails the property. A property can be required to cover:
+ *
+ * <ul>
+ *   <li>presets, which are named sizes of the modelled machine;
+ *   <li>kernel operations;
+ *   <li>designs, which are implementations under test;
+ *   <li>the actions that the user has added to jqwik's chains (random sequences of actions).
+ * </ul>
  *
  * <p>{@link TestSetup} states the requirements before the runs. Afterwards, {@link ChainStatistics} passes its counts
  * to {@link #findGaps}.
@@ -36,20 +42,20 @@ final class CoverageRequirements {
     private final Map<CountedUserAction, Long> userActions = new LinkedHashMap<>();
 
     /**
-     * For each parameter of the property's method that is a chain: whether any try has called {@code run()} on it. The
-     * key is the parameter's position, counted from 1.
+     * For each parameter of the property's method that is a chain: whether the method has ever called {@code run()} on
+     * it. The key is the parameter's position, counted from 1.
      */
     private final Map<Integer, Boolean> chainParameterHasRun = new TreeMap<>();
 
-    /** Whether the property searches all presets. */
+    /** Whether the property searches all presets. See {@link #requireKnownBugsReproduced}. */
     private boolean isFullSearch;
 
     /** The designs that must run, by name. */
     private final Map<String, LoadedCopies> designs = new LinkedHashMap<>();
 
     /**
-     * The copies of one design. A {@code @Provide} method may load its design anew for each try. The first copy stands
-     * for all copies.
+     * The copies of one design. jqwik calls a property's method many times, and the test's {@code @Provide} method may
+     * load the design anew for each call. The first copy represents the design in all checks and messages.
      */
     static final class LoadedCopies {
         private final Set<Design> copies = new LinkedHashSet<>();
@@ -69,8 +75,8 @@ final class CoverageRequirements {
     }
 
     /**
-     * Requires that the design runs, and that each of its {@code @Sometimes} conditions holds in at least one state. A
-     * PASS then also reports the design's line coverage.
+     * Requires that the design runs. The design may mark boolean methods with {@code @Sometimes}, and each of those
+     * must return true in at least one state. A PASS also reports the line coverage of each required design.
      */
     void requireDesign(Design design) {
         designs.computeIfAbsent(nameOf(design), key -> new LoadedCopies())
@@ -90,14 +96,15 @@ final class CoverageRequirements {
     }
 
     /**
-     * Takes note that the property searches all presets, and so should reproduce each known bug. A known bug is a leak
-     * that was already seen when the design was loaded and inspected.
+     * Requires that the runs reproduce each known bug of the designs. A known bug is a memory leak that pagetwin has
+     * already noticed while it loaded the design. Only a property that searches all presets can be expected to
+     * reproduce such a leak, so only such a property calls this method.
      */
     void requireKnownBugsReproduced() {
         isFullSearch = true;
     }
 
-    /** Records, for each chain among the parameters of a finished try, whether the try has run it. */
+    /** Records which chains among the parameters have run. Called after each try (call) of the property's method. */
     void recordTry(List<Object> parameters) {
         for (int index = 0; index < parameters.size(); index++) {
             if (parameters.get(index) instanceof LockstepChain chain) {
@@ -115,7 +122,7 @@ final class CoverageRequirements {
     /**
      * Returns a message for each unmet requirement.
      *
-     * @param unit the word for a run in messages: "chain" or "run"
+     * @param unit the word for a run in messages: "chain" for jqwik's chains, or "run" for pagetwin's own random search
      * @param effective the operations that have taken effect at least once
      * @param stepsByDesign the counts of the steps that ran on each design, by the design's name
      */
@@ -134,8 +141,10 @@ final class CoverageRequirements {
         designs.forEach((name, copies) -> {
             Coverage steps = stepsByDesign.getOrDefault(name, new Coverage());
             List<String> neverMet = steps.conditionsNeverMet();
+            // None of these conditions was reached, so the message lists them all.
             addGap(gaps, "no " + unit + " met @Sometimes ", neverMet, /* reached= */ List.of());
-            // Add the design's own gaps. After a full search, a known bug that was not reproduced is a gap too.
+            // Add the important parts of the design that no run has tested. After a full search, also add the known
+            // bugs that no run has reproduced.
             Design design = copies.first();
             gaps.addAll(isFullSearch ? DesignCoverage.untestedByFullSearch(design) : design.untestedParts());
         });
@@ -150,8 +159,8 @@ final class CoverageRequirements {
     }
 
     /**
-     * Returns a message for each user's action that never ran. A {@code @Provide} method may create its actions anew
-     * for each try, so actions with the same name count together.
+     * Returns a message for each of the user's actions that never ran. A {@code @Provide} method may create its actions
+     * anew each time that jqwik calls it, so actions with the same name count together.
      */
     private List<String> unrunActions() {
         Map<String, Long> runsByName = new LinkedHashMap<>();

@@ -19,9 +19,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The files and the assertion message of a failed test. */
+/**
+ * Writes the two files of a failed test, and builds the text for its assertion message. The files are the
+ * counterexample, which lists the failing steps, and an HTML report.
+ */
 final class FailureReport {
-    /** Gradle marks its test workers by this property. */
+    /** Whether the tests run under Gradle, which sets this system property in its test workers. */
     static final boolean IN_GRADLE = System.getProperty("org.gradle.test.worker") != null;
 
     /** The default directory for the files: {@code build/pagetwin} under Gradle, or else {@code target/pagetwin}. */
@@ -30,12 +33,17 @@ final class FailureReport {
     private FailureReport() {}
 
     /**
-     * Writes the counterexample and its HTML report, both named after its id. Returns the lines that follow the first
-     * line of the assertion message: the evidence, the steps, and advice on what to do next.
+     * Writes the counterexample and its HTML report. Both files are named after the counterexample's id.
+     *
+     * @param design the implementation that has failed
+     * @return the assertion message without its headline: the places in the source to look at, the failing steps, and
+     *     advice on what to do next
      */
     static List<String> write(Counterexample found, Design design, Path directory) {
         Counterexample cex = withSeededBug(found, design);
+        // Replay the steps, and record the states and calls that the report shows.
         RecordedRun recording = RecordedRun.of(cex, design);
+        // Replay them once more, to show on standard error what the design itself prints in these steps.
         Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
         Path file = directory.resolve(cex.id() + Counterexamples.EXTENSION).toAbsolutePath();
         Path page = file.resolveSibling(cex.id() + ".html");
@@ -45,10 +53,9 @@ final class FailureReport {
         lines.add("");
         try {
             Counterexamples.save(file, cex);
-            String replay = ReplayCommands.forCexFile(cex, design, file.toString());
-            AtomicFile.write(
-                    page,
-                    CexPage.ofFailure(cex, recording, design, replay).html().getBytes(StandardCharsets.UTF_8));
+            String replayCommand = ReplayCommands.forCexFile(cex, design, file.toString());
+            String html = CexPage.ofFailure(cex, recording, design, replayCommand).html();
+            AtomicFile.write(page, html.getBytes(StandardCharsets.UTF_8));
             lines.addAll(FailureAdvice.nextStepLines(cex, design, file));
             lines.add("written to " + file + ", with a report in " + page.getFileName());
         } catch (IOException e) {
@@ -57,7 +64,11 @@ final class FailureReport {
         return lines;
     }
 
-    /** A design with a seeded bug has the name of the correct one, so replay needs the bug's id. */
+    /**
+     * If the design has a seeded bug (a bug planted on purpose), adds the bug's id to the counterexample. Such a design
+     * has the same name as the correct design. Without the id, a replay would thus run the correct design. The designs
+     * in {@code Designs.ALL} need no id, since a replay finds each of them by its name.
+     */
     private static Counterexample withSeededBug(Counterexample cex, Design design) {
         return SeededBugs.ALL.stream()
                 .filter(bug -> bug.design() == design && !Designs.ALL.contains(design))

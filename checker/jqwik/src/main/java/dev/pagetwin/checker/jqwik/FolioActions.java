@@ -21,13 +21,16 @@ import net.jqwik.api.state.Action;
 import net.jqwik.api.state.Transformer;
 
 /**
- * The actions of a jqwik chain that work on one randomly chosen folio: they swap it out, migrate it, or bring it back
- * during swapoff. Such work takes several kernel steps, which random single steps would seldom complete.
- * {@link MmActions} adds these actions to its chains, and explains actions and transformers.
+ * Creates the actions of a jqwik chain that work on one randomly chosen folio: they swap it out, migrate it, or bring
+ * it back during swapoff. Such work takes several kernel steps, which random single steps would seldom complete.
+ * {@link MmActions} adds these actions to its chains.
  *
- * <p>A piece of <em>work</em> is a function from a folio's first page frame to a {@link Goal}, which gives the next
- * step in each state. A {@code Machine m} is the specification's current state, and an {@link Arbitrary} is jqwik's
- * generator of random values.
+ * <p>When jqwik picks an action, it calls the action with the chain's state. That state is a {@link Twin}, whose
+ * {@code machine()} is the state of the specification. The action returns an {@link Arbitrary}, a generator of random
+ * values, from which jqwik draws a {@link Transformer}. The transformer is the code that takes the steps.
+ *
+ * <p>The steps come from a {@link Goal}, which gives the next step for each state, or null when it is done. A parameter
+ * named {@code work} creates the goal for a folio, given the folio's first page frame.
  */
 final class FolioActions {
     /** Builds the goals for kernel calls of several steps. */
@@ -46,17 +49,20 @@ final class FolioActions {
         this.transformers = transformers;
     }
 
-    /** Does all steps of some work on a random mapped folio. */
+    /**
+     * Does all steps of some work on a random mapped folio. Like all actions here, it is skipped if the state offers
+     * nothing to work on.
+     */
     Action.Dependent<Twin> onFolio(String name, Function<Pfn, Goal> work) {
-        return twin -> drawOrSkip(foliosFor(work, twin.machine()), at -> workAt(name, at, work));
+        return twin -> drawOrSkip(addressesFor(work, twin.machine()), at -> workAt(name, at, work));
     }
 
-    /** Does only the first few steps of some work on a folio, so that the next actions race with its later steps. */
+    /** Does only the first 2 to 7 steps of some work on a folio, so that the next actions find the work unfinished. */
     Action.Dependent<Twin> partlyOnFolio(String name, Function<Pfn, Goal> work) {
         Arbitrary<Integer> stepCounts = Arbitraries.of(2, 3, 4, 5, 6, 7);
         return twin -> {
             // Pair a random address with a random number of steps.
-            Optional<Arbitrary<PartialWork>> choices = foliosFor(work, twin.machine())
+            Optional<Arbitrary<PartialWork>> choices = addressesFor(work, twin.machine())
                     .map(addresses -> Combinators.combine(addresses, stepCounts).as(PartialWork::new));
             return drawOrSkip(choices, partial -> {
                 Function<Pfn, Goal> firstSteps = page -> work.apply(page).firstSteps(partial.steps());
@@ -66,16 +72,20 @@ final class FolioActions {
     }
 
     /**
-     * Swaps out a folio while one of the allocations for its saved tags fails, for example the second. The other
-     * actions can only make all of these allocations fail, or none. This action does nothing if the implementation must
-     * allocate exactly as pagetwin's reference implementation does.
+     * Swaps out a folio, and injects an allocation failure. Saving the folio's tags may need several allocations. This
+     * action can make a particular allocation fail, for example the second. The other actions can only make all of them
+     * fail, or none.
+     *
+     * <p>The action is skipped in tests that require the implementation to allocate exactly as pagetwin's own
+     * implementation does.
      */
     Action.Dependent<Twin> failingSwapOut() {
         return twin -> {
             boolean mayAllocateDifferently = twin.comparison().permitsDesignChoices();
+            Optional<Arbitrary<Address>> candidates = addressesFor(goals::swapOut, twin.machine());
+            Optional<Arbitrary<Address>> permitted = mayAllocateDifferently ? candidates : Optional.empty();
             // Pair a random address with a random allocation that fails.
-            Optional<Arbitrary<FailingSave>> choices = foliosFor(goals::swapOut, twin.machine())
-                    .filter(addresses -> mayAllocateDifferently)
+            Optional<Arbitrary<FailingSave>> choices = permitted
                     .map(addresses -> Combinators.combine(addresses, MmArbitraries.failingAllocations())
                             .as(FailingSave::new));
             return drawOrSkip(choices, save -> {
@@ -89,37 +99,41 @@ final class FolioActions {
     Action.Dependent<Twin> swapoff() {
         return twin -> {
             Machine m = twin.machine();
-            return drawOrSkip(
-                    MmArbitraries.addresses(m, at -> hasNextStep(goals.swapoff(at.mm(), at.va()), m)),
-                    at -> transformers.following(
-                            "swapoff and unuse " + describe(at), () -> goals.swapoff(at.mm(), at.va())));
+            Optional<Arbitrary<Address>> addresses =
+                    MmArbitraries.addresses(m, at -> hasNextStep(goals.swapoff(at.mm(), at.va()), m));
+            return drawOrSkip(addresses, at -> {
+                String text = "swapoff and unuse " + describe(at);
+                return transformers.following(text, () -> goals.swapoff(at.mm(), at.va()));
+            });
         };
     }
 
-    /** Draws an address whose folio needs at least one step of the work. Empty if there is no such address. */
-    private static Optional<Arbitrary<Address>> foliosFor(Function<Pfn, Goal> work, Machine m) {
-        return MmArbitraries.addresses(m, at -> hasNextStep(atFolio(m, at, work), m));
+    /** A generator of the addresses whose folio needs at least one step of the work. Empty if there are none. */
+    private static Optional<Arbitrary<Address>> addressesFor(Function<Pfn, Goal> work, Machine m) {
+        return MmArbitraries.addresses(m, at -> hasNextStep(goalAt(m, at, work), m));
     }
 
     /**
-     * Does the work on the folio at an address. The action names an address and not a page frame, so that it keeps its
-     * meaning when jqwik removes earlier actions.
+     * A transformer that does the work on the folio at an address. While jqwik shrinks a chain, it removes earlier
+     * actions, and the folio may then be in another page frame. So the transformer looks up the frame each time it
+     * runs.
      */
     private Transformer<Twin> workAt(String name, Address at, Function<Pfn, Goal> work) {
         return Transformer.mutate(name + " " + describe(at), twin -> {
             LiveRun run = transformers.resume(twin);
-            run.takeStepsOf(atFolio(twin.machine(), at, work));
+            run.takeStepsOf(goalAt(twin.machine(), at, work));
         });
     }
 
     /** The goal of the work for the folio that is mapped at an address. If none is mapped, there is nothing to do. */
-    private static Goal atFolio(Machine m, Address at, Function<Pfn, Goal> work) {
+    private static Goal goalAt(Machine m, Address at, Function<Pfn, Goal> work) {
         Pfn page = m.alive(at.mm()) ? m.mm(at.mm()).page(at.va()) : null;
         return page == null ? Goal.REACHED : work.apply(m.head(page));
     }
 
     /**
-     * Injects the allocation failure into each step of the goal that saves tags, if the specification allows it there.
+     * Returns a goal with the same steps, except that each step that saves tags gets the allocation failure. A step
+     * stays unchanged if the specification does not allow that failure in it.
      */
     private static Goal withFailure(Goal goal, Op.Alloc failing) {
         return m -> {

@@ -14,17 +14,19 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.state.Transformer;
 
 /**
- * Turns goals into jqwik's transformers, for {@link MmActions} and {@link FolioActions}. A {@link Goal} is a function
- * that gives the next kernel step for a state, or null when it is done. A <em>transformer</em> is jqwik's name for the
- * code that one action of a chain runs. Here it takes the goal's steps on a {@link Twin}: the specification and the
- * implementation, stepped together.
+ * Lets an action of a jqwik chain perform a task of several kernel steps, such as swapping a page out.
+ * {@link MmActions} and {@link FolioActions} use this class.
+ *
+ * <p>The task is given as a {@link Goal}: a function that gives the next step for a state, or null when the task is
+ * done. This class turns the goal into a <em>transformer</em>, which is jqwik's name for the code that an action runs.
+ * The transformer takes the steps on a {@link Twin}, which holds both the specification and the implementation.
  */
 final class GoalTransformers {
     private final Predicate<Op> allowed;
     private final int maxSteps;
 
     /**
-     * @param allowed the user's restriction, which holds for each step of an action
+     * @param allowed tells which steps the user's test permits
      * @param maxSteps the limit on a chain's steps. Once it is reached, further actions do nothing
      */
     GoalTransformers(Predicate<Op> allowed, int maxSteps) {
@@ -33,8 +35,11 @@ final class GoalTransformers {
     }
 
     /**
-     * A transformer that takes steps until the goal is reached. A goal remembers its progress, and jqwik runs a
-     * transformer again for each shrunk chain. So the supplier creates a new goal for each run.
+     * Creates a transformer that takes steps until the goal is reached.
+     *
+     * @param text describes the action in jqwik's report
+     * @param goal creates a new goal each time that the transformer runs. jqwik reruns transformers while it shrinks a
+     *     chain, and a goal cannot be reused, because it may remember its progress
      */
     Transformer<Twin> following(String text, Supplier<Goal> goal) {
         return Transformer.mutate(text, twin -> resume(twin).takeStepsOf(goal.get()));
@@ -46,15 +51,20 @@ final class GoalTransformers {
     }
 
     /**
-     * Lets jqwik draw one of the choices, and turns that choice into a transformer. If the state offers no choice,
-     * {@code choices} is empty. The result is then a no-op, and jqwik draws another action.
+     * Lets jqwik draw one of the choices, such as an address, and turns the drawn value into a transformer.
+     *
+     * @param choices a generator of the choices; empty if the current state offers none. The result is then a no-op,
+     *     and jqwik draws another action
+     * @param toTransformer creates the transformer for a drawn value
      */
     static <T> Arbitrary<Transformer<Twin>> drawOrSkip(
-            Optional<Arbitrary<T>> choices, Function<T, Transformer<Twin>> action) {
-        return choices.map(choice -> choice.map(action).dontShrink()).orElse(Arbitraries.just(Transformer.noop()));
+            Optional<Arbitrary<T>> choices, Function<T, Transformer<Twin>> toTransformer) {
+        Optional<Arbitrary<Transformer<Twin>>> transformers =
+                choices.map(generator -> generator.map(toTransformer).dontShrink());
+        return transformers.orElse(Arbitraries.just(Transformer.noop()));
     }
 
-    /** Whether a goal is not reached yet in this state. */
+    /** Whether the goal still has a step to take when the specification is in the state {@code machine}. */
     static boolean hasNextStep(Goal goal, Machine machine) {
         return goal.next(machine) != null;
     }

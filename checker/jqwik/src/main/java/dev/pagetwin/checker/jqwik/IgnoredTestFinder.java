@@ -38,8 +38,9 @@ final class IgnoredTestFinder {
     }
 
     /**
-     * Whether the class or one of its inner classes is a contract (a subclass of a test base class such as
-     * {@link LockstepContract}), or has a method that takes a chain.
+     * Whether a test class uses pagetwin, either itself or in an inner class. A class uses pagetwin if it extends one
+     * of pagetwin's base classes for tests, such as {@link LockstepContract}. It also does if one of its methods takes
+     * a chain of pagetwin's random actions as a parameter.
      */
     static boolean usesPagetwin(Class<?> test) {
         return TestMethods.isContract(test)
@@ -47,18 +48,18 @@ final class IgnoredTestFinder {
                 || innerClassesOf(test).stream().anyMatch(IgnoredTestFinder::usesPagetwin);
     }
 
-    /** One line for each problem. */
+    /** Returns a message for each mistake in the test class. */
     static List<String> findProblems(Class<?> test) {
-        IgnoredTestFinder code = new IgnoredTestFinder(test);
+        IgnoredTestFinder finder = new IgnoredTestFinder(test);
         for (Method method : methodsOf(test)) {
             if (isAnnotated(method, Property.class)) {
-                code.checkProperty(method);
+                finder.checkProperty(method);
             } else {
-                code.checkOtherMethod(method);
+                finder.checkOtherMethod(method);
             }
         }
-        code.checkClass();
-        return code.problems.stream().sorted().toList();
+        finder.checkClass();
+        return finder.problems.stream().sorted().toList();
     }
 
     private void checkProperty(Method property) {
@@ -75,6 +76,7 @@ final class IgnoredTestFinder {
         }
     }
 
+    /** Checks a method that has no {@code @Property} annotation. */
     private void checkOtherMethod(Method method) {
         if (overridesProperty(test, method)) {
             report(method, "jqwik does not run this override of a test; repeat the test's @Property or @Example");
@@ -89,12 +91,15 @@ final class IgnoredTestFinder {
                             "jqwik ignores Jupiter's " + annotation
                                     + "; use an annotation of net.jqwik.api.lifecycle, such as @BeforeProperty"));
         }
-        boolean isInvariant = method.isAnnotationPresent(Always.class) || method.isAnnotationPresent(Sometimes.class);
-        if (isInvariant && !DesignHooks.class.isAssignableFrom(test)) {
+        // @Always and @Sometimes are pagetwin's annotations for conditions to check. pagetwin looks for them only in a
+        // design (the implementation under test), which is a class that implements DesignHooks.
+        boolean isCondition = method.isAnnotationPresent(Always.class) || method.isAnnotationPresent(Sometimes.class);
+        if (isCondition && !DesignHooks.class.isAssignableFrom(test)) {
             report(method, "@Always and @Sometimes count only in a design; move the method there");
         }
     }
 
+    /** Checks the annotations of the test class itself, and of its nested classes. */
     private void checkClass() {
         if (!hasJupiterTests(test)) {
             annotationFrom("org.junit.jupiter", test)
@@ -117,7 +122,7 @@ final class IgnoredTestFinder {
         problems.add(test.getName() + "." + method.getName() + ": " + problem);
     }
 
-    /** Whether a supertype of {@code type} has this method as a test. */
+    /** Whether the method overrides a {@code @Property} method of any supertype of {@code type}. */
     private static boolean overridesProperty(Class<?> type, Method method) {
         List<Class<?>> supertypes = new ArrayList<>(List.of(type.getInterfaces()));
         Class<?> superclass = type.getSuperclass();
@@ -159,6 +164,7 @@ final class IgnoredTestFinder {
         return ReflectionSupport.tryToLoadClass(JUPITER_ENGINE).toOptional().isPresent();
     }
 
+    /** The element's first annotation from this package or its subpackages, as text such as {@code @BeforeEach}. */
     private static Optional<String> annotationFrom(String packagePrefix, AnnotatedElement element) {
         for (Annotation annotation : element.getAnnotations()) {
             if (annotation.annotationType().getName().startsWith(packagePrefix + ".")) {
@@ -176,9 +182,10 @@ final class IgnoredTestFinder {
         List<Class<?>> nested = new ArrayList<>();
         for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
             for (Class<?> member : owner.getDeclaredClasses()) {
-                // Skip a member that extends its owner. It inherits itself as a member, so the callers would recurse
-                // for ever.
-                if (!Modifier.isAbstract(member.getModifiers()) && !owner.isAssignableFrom(member)) {
+                // Take "class Outer { class Inner extends Outer {} }". Inner inherits the member class Inner from
+                // Outer, so a recursive search of member classes would never end. Skip such a member.
+                boolean extendsOwner = owner.isAssignableFrom(member);
+                if (!Modifier.isAbstract(member.getModifiers()) && !extendsOwner) {
                     nested.add(member);
                 }
             }
@@ -186,6 +193,7 @@ final class IgnoredTestFinder {
         return nested;
     }
 
+    /** The nested classes that are not static. */
     private static List<Class<?>> innerClassesOf(Class<?> type) {
         return nestedClassesOf(type).stream()
                 .filter(nested -> !Modifier.isStatic(nested.getModifiers()))

@@ -21,22 +21,28 @@ import net.jqwik.api.state.ActionChain;
 import org.apiguardian.api.API;
 
 /**
- * The chains that test pagetwin's own implementation. For each chain, jqwik first draws one of several correct designs.
+ * Generates the random chains of actions with which jqwik tests pagetwin's own implementation against the
+ * specification.
+ *
+ * <p>The implementation has several variants, called <em>designs</em>. They differ, for example, in how they store
+ * saved tags. The default variant is the <em>reference</em>. For each chain, jqwik first draws one of several correct
+ * designs, and then draws a chain for that design.
  *
  * @hidden
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public final class ImplementationChains implements Arbitrary<ActionChain<Twin>> {
-    /** The number of chains that the property of {@link #ofOtherDesigns} runs. */
+    /** The number of chains that a test should draw from {@link #ofOtherDesigns}. */
     public static final int TRIES_OF_OTHER_DESIGNS = 500;
 
+    /** For each design: its weight, which is how often it is drawn relative to the others, and its chains. */
     private final List<Tuple2<Integer, LockstepChains>> weightedDesigns;
 
     private ImplementationChains(List<Tuple2<Integer, LockstepChains>> weightedDesigns) {
         this.weightedDesigns = weightedDesigns;
     }
 
-    /** The reference, with each of its three stores of saved tags. Its state must equal the specification's. */
+    /** Chains for the reference, and for two variants that keep saved tags in a slab cache or compress them. */
     public static ImplementationChains ofReference() {
         return new ImplementationChains(List.of(
                 Tuple.of(2, equalToSpec(Designs.reference())),
@@ -44,7 +50,10 @@ public final class ImplementationChains implements Arbitrary<ActionChain<Twin>> 
                 Tuple.of(1, equalToSpec(StoreDesign.COMPRESSED))));
     }
 
-    /** The other correct designs. Some have a hook on each PTE, for which the implementation has loops of their own. */
+    /**
+     * Chains for the other correct designs. Some of these designs must be called for each single PTE. The
+     * implementation has separate loops for that case, which these chains test.
+     */
     public static ImplementationChains ofOtherDesigns() {
         List<Tuple2<Integer, LockstepChains>> designs = new ArrayList<>(List.of(
                 Tuple.of(2, equalToSpec(StoreDesign.SPILLED)),
@@ -55,28 +64,42 @@ public final class ImplementationChains implements Arbitrary<ActionChain<Twin>> 
                 Tuple.of(1, refiningSpec(StoreDesign.INLINE)),
                 Tuple.of(2, refiningSpec(Mte2020Design.CACHED)),
                 Tuple.of(4, refiningSpec(AdiDesign.REPAIRED))));
-        SuiteDesigns.CLASSES.forEach(hooks -> designs.add(Tuple.of(1, refiningSpec(SuiteDesigns.load(hooks, "")))));
+        // Add the sample designs, which are written and loaded like a user's own class.
+        SuiteDesigns.CLASSES.forEach(
+                type -> designs.add(Tuple.of(1, refiningSpec(SuiteDesigns.load(type, /* parameters= */ "")))));
         return new ImplementationChains(designs);
     }
 
+    /** Chains in which the design's whole state must equal the specification's after each step. */
     private static LockstepChains equalToSpec(Design design) {
         return refiningSpec(design).comparing(Compare.STATE);
     }
 
+    /**
+     * Chains in which the design must keep the specification's guarantees, such as that no tag is lost, but may make
+     * its own choices otherwise. The chains do not check whether they have tested enough of the design.
+     */
     private static LockstepChains refiningSpec(Design design) {
         return LockstepChains.ofBuiltIn(design).leavingCoverageToSearch();
     }
 
-    /** {@link Arbitraries#frequencyOf} does the same, but only in jqwik's own threads. */
+    /**
+     * Draws a design by its weight, and then a chain for that design. {@link Arbitraries#frequencyOf} would do the
+     * same, but works only in jqwik's own threads.
+     */
     @Override
     public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
         List<Tuple2<Integer, RandomGenerator<ActionChain<Twin>>>> generators = new ArrayList<>();
         for (Tuple2<Integer, LockstepChains> design : weightedDesigns) {
             generators.add(Tuple.of(design.get1(), design.get2().generator(genSize)));
         }
-        RandomGenerator<RandomGenerator<ActionChain<Twin>>> anyDesign =
+        RandomGenerator<RandomGenerator<ActionChain<Twin>>> designChooser =
                 Arbitraries.frequency(generators).generator(genSize);
-        return random -> anyDesign.next(random).value().next(random);
+        return random -> {
+            RandomGenerator<ActionChain<Twin>> chainsOfDesign =
+                    designChooser.next(random).value();
+            return chainsOfDesign.next(random);
+        };
     }
 
     @Override

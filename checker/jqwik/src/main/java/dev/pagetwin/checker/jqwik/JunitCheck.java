@@ -35,17 +35,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Runs one of pagetwin's checks as a JUnit test, and translates its result for JUnit. A check, such as the replay of a
- * directory of files, gives the same verdict here as on the command line. It consists of several parts, for example a
- * part for each file. The code calls these parts <em>tests</em> ({@link TestResult}), and they all belong to the single
- * JUnit test.
+ * Runs one of pagetwin's checks inside a JUnit test, and translates the check's verdict for JUnit. An example of a
+ * check is the replay of a directory of counterexamples. A check gives the same verdict here as on the command line.
+ *
+ * <p>A check consists of several parts, for example a part for each file. pagetwin calls these parts <em>tests</em>,
+ * and each has a {@link TestResult}. In this file, a plain "test" is such a part, and the enclosing test is always
+ * called "the JUnit test". The check's verdict is translated as follows:
  *
  * <ul>
  *   <li>A PASS is printed, and the JUnit test passes.
  *   <li>A FAIL is thrown as an {@link AssertionError}.
- *   <li>An INCONCLUSIVE, which means that something important was not tested, is thrown in the same way. The exception
- *       is a test that is <em>beyond the model</em>: it needs something that pagetwin does not model.
- *   <li>Any other result aborts the JUnit test, which JUnit reports as skipped.
+ *   <li>An INCONCLUSIVE means that something important was not tested. It is thrown as an {@link AssertionError} too,
+ *       unless all inconclusive tests are <em>beyond the model</em>: they need something that pagetwin does not model.
+ *   <li>In the remaining cases the JUnit test is aborted, which JUnit reports as skipped.
  * </ul>
  *
  * <p>As the check's {@link FailureWriter}, this class also writes the counterexample of each failure, which is a file
@@ -65,7 +67,10 @@ public final class JunitCheck implements FailureWriter {
     /** The names of the failed tests for which a counterexample was written. */
     private final Set<String> testsWithFiles = new HashSet<>();
 
-    /** @param name the name of the JUnit test's method, which is printed with the verdict */
+    /**
+     * @param name the name of the JUnit test's method, which is printed with the verdict
+     * @param reports the directory for counterexample files and HTML reports
+     */
     public JunitCheck(String name, Path reports) {
         this.name = name;
         this.reports = reports;
@@ -110,12 +115,14 @@ public final class JunitCheck implements FailureWriter {
      * @throws AssertionError for a FAIL, and for any other INCONCLUSIVE
      */
     public RunResult run(Function<RunContext, RunResult> check) {
-        // The heartbeat shows the check's progress, and also tells the check when to stop.
+        // The heartbeat prints the check's progress every few seconds. It never asks the check to stop.
         Heartbeat heartbeat = Heartbeat.ofTest(name);
         RunContext context = context(/* progress= */ heartbeat, /* stop= */ heartbeat);
         try {
-            // If the check stops at a bug in pagetwin's own implementation, that bug becomes the result.
-            RunResult result = EarlyFailures.runAndReport(() -> check.apply(context), this, context);
+            // A check may end early, at a bug in pagetwin's own implementation. runAndReport then returns that bug as
+            // the result.
+            FailureWriter writer = this;
+            RunResult result = EarlyFailures.runAndReport(() -> check.apply(context), writer, context);
             conclude(result);
             return result;
         } finally {
@@ -131,7 +138,10 @@ public final class JunitCheck implements FailureWriter {
         return errorOf(EarlyFailures.reportUnshrunk(failure, context(Progress.NONE, Stop.NEVER)));
     }
 
-    /** The settings with which a check runs under JUnit: the defaults, and no baseline of known failures. */
+    /**
+     * The settings with which a check runs under JUnit, which are the defaults. On the command line, a baseline can
+     * list known failures that do not count. Here there is no baseline, so every failure counts as a "new" failure.
+     */
     private RunContext context(Progress progress, Stop stop) {
         return new RunContext(
                 Budget.DEFAULT,
@@ -146,14 +156,14 @@ public final class JunitCheck implements FailureWriter {
     }
 
     /**
-     * Writes a counterexample's file and report, and returns the failed test. The test has the counterexample's id as
-     * its name.
+     * Writes a counterexample's file and HTML report. Returns a failed test whose name is the counterexample's id.
      */
     @Override
     public TestResult write(Counterexample cex, Design design, List<String> notes) {
         List<String> lines = new ArrayList<>(FailureReport.write(cex, design, reports));
         lines.addAll(notes);
         testsWithFiles.add(cex.id());
+        // The files are already written, so only a plain result is needed. The lines above name the files.
         return FailureResults.resultWithoutFile(cex).withDetail(String.join("\n", lines));
     }
 
@@ -190,9 +200,9 @@ public final class JunitCheck implements FailureWriter {
     }
 
     /**
-     * Builds the error of a check that has not passed. Its message shows one failure in full, and only a headline for
-     * each other failed or inconclusive test. The details of those other tests go into the error's cause, which build
-     * tools print only once.
+     * Builds the error of a check that has not passed. The error's message shows one failure in full, and only a
+     * headline for each other failed or inconclusive test. The details of those other tests go into the error's cause.
+     * Build tools print a message several times, but a cause only once.
      */
     private AssertionError errorOf(RunResult result) {
         List<String> message = new ArrayList<>();
@@ -215,8 +225,8 @@ public final class JunitCheck implements FailureWriter {
             boolean isOtherFailure = test.isNewFailure() && !Objects.equals(test, mainFailure);
             if (test.isInconclusive() || isOtherFailure) {
                 message.add(headline(test));
-                // The test named DesignCoverage.TEST lists the parts of the design that were not tested. If nothing has
-                // failed, the user needs to see that list.
+                // One special test lists the parts of the implementation that were not tested. If nothing has failed,
+                // the user needs to see that list in the message.
                 if (mainFailure == null && test.name().equals(DesignCoverage.RESULT_NAME)) {
                     test.detail().lines().forEach(message::add);
                 }
@@ -228,7 +238,7 @@ public final class JunitCheck implements FailureWriter {
 
     /**
      * Chooses the failure to show in full: the first failure that has a counterexample, or else the first failure.
-     * Returns null if nothing has failed. A failure is "new" unless a baseline lists it as known.
+     * Returns null if nothing has failed.
      */
     private @Nullable TestResult findMainFailure(RunResult result) {
         List<TestResult> failures =

@@ -14,8 +14,8 @@ import net.jqwik.api.state.Transformer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Wraps one of jqwik's action chains, whose state is a {@link Twin}: the specification and the implementation, stepped
- * together. The wrapper adds two things:
+ * Wraps one of jqwik's action chains. The chain's state is a {@link Twin}, which runs each step on both the
+ * specification and the design (the implementation under test). The wrapper adds two things:
  *
  * <ul>
  *   <li>The chain fails as soon as the two sides disagree, which is called a divergence.
@@ -26,15 +26,31 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class LockstepChain implements ActionChain<Twin> {
     private final ActionChain<Twin> chain;
+
+    /** The design, the size of the modelled machine (its preset), and the test's options. */
     private final ChainSetup setup;
+
+    /** Reads back and frees all pages, after the last action. */
     private final Consumer<Twin> cleanup;
+
+    /** Is called with the final state of a run that has passed or diverged. */
     private final Consumer<Twin> afterRun;
+
+    /** The error to report if the two sides have disagreed; null otherwise. */
     private @Nullable DivergenceError divergence;
+
+    /**
+     * Identifies how the run has failed, whether by a divergence or otherwise; null if it has not. While jqwik shrinks
+     * the chain, a shorter chain is accepted only if it has an equal failure.
+     */
     private volatile @Nullable TryFailure failure;
+
+    /** The number of invariants that the user has added. A {@link #failure} names a broken invariant by its number. */
     private int invariantCount;
+
+    /** Unlike the running state of the wrapped chain, this state also covers the cleanup. */
     private volatile RunningState state = RunningState.NOT_RUN;
 
-    /** @param afterRun gets the twin of a run that has passed or diverged */
     LockstepChain(ActionChain<Twin> chain, ChainSetup setup, Consumer<Twin> cleanup, Consumer<Twin> afterRun) {
         this.chain = chain.withInvariant(LockstepChain::requireAgreement);
         this.setup = setup;
@@ -50,6 +66,8 @@ final class LockstepChain implements ActionChain<Twin> {
     }
 
     /**
+     * Runs the chain's actions and then the cleanup, and returns the final state.
+     *
      * @throws DivergenceError if the design diverges from the specification
      * @throws AssertionError if one of the user's actions or invariants fails
      * @throws Unsupported if the design meets a limit of pagetwin
@@ -59,6 +77,7 @@ final class LockstepChain implements ActionChain<Twin> {
         try {
             return runAndCleanUp();
         } catch (AssertionError | RuntimeException e) {
+            // If one of the user's invariants has failed, it has already set the field. See withInvariant.
             if (failure == null) {
                 failure = TryFailure.of(e);
             }
@@ -76,13 +95,14 @@ final class LockstepChain implements ActionChain<Twin> {
             afterRun.accept(twin);
             return twin;
         } catch (AssertionError e) {
-            // jqwik wraps whatever an action throws in an AssertionError, but Unsupported means a limit of pagetwin,
-            // and must not count as a failure of the design.
+            // jqwik wraps whatever an action throws in an AssertionError. Unwrap an Unsupported: it means that pagetwin
+            // has met one of its own limits, which must not count as a failure of the design.
             if (e.getCause() instanceof Unsupported limit) {
                 throw limit;
             }
             state = RunningState.FAILED;
-            throw explain(e, chain.finalState().orElseThrow(() -> e));
+            Twin stateAtFailure = chain.finalState().orElseThrow(() -> e);
+            throw explain(e, stateAtFailure);
         }
     }
 
@@ -109,7 +129,7 @@ final class LockstepChain implements ActionChain<Twin> {
         return error;
     }
 
-    /** The divergence of this run, even if the property has thrown another error for it; or null. */
+    /** The divergence of this run, or null. It is available even if the property has caught or wrapped the error. */
     @Nullable
     DivergenceError divergence() {
         return divergence;
@@ -171,7 +191,10 @@ final class LockstepChain implements ActionChain<Twin> {
         return chain.finalState();
     }
 
-    /** jqwik reports the actions of a chain that has run only if its class has an {@code equals} of its own. */
+    /**
+     * Compares by identity, just as {@code Object} does. The override is needed nevertheless: without an {@code equals}
+     * in this class, jqwik's report of a failure would not list the actions that the chain has run.
+     */
     @Override
     public boolean equals(@Nullable Object other) {
         return this == other;

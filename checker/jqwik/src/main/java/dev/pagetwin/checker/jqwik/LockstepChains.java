@@ -33,12 +33,10 @@ import net.jqwik.api.state.ActionChain;
 import org.apiguardian.api.API;
 
 /**
- * jqwik's {@link ActionChain}s of mm operations. A chain is a random sequence of actions for a property-based test.
- * Running a chain applies each operation to the specification and to a design in lockstep, and compares the two. A
- * design is the implementation under test. A {@link Twin} holds the specification and the design. A preset is a named
- * machine size with a set of operations, and the reference is pagetwin's own implementation.
- *
- * <p>"What is checked when" in the manual's design-checks.md has the details.
+ * Generates random tests of a <em>design</em>, which is an implementation under test. Each test is a <em>chain</em>
+ * (jqwik's {@link ActionChain}): a random sequence of mm actions. Running a chain applies each action to both the
+ * specification and the design, and compares the two. A {@link Twin} holds the specification and the design. For
+ * example:
  *
  * <pre>
  * &#64;Property
@@ -48,18 +46,23 @@ import org.apiguardian.api.API;
  * Arbitrary&lt;ActionChain&lt;Twin&gt;&gt; chains() { return LockstepChains.of(MyTags.class); }
  * </pre>
  *
- * <p>jqwik draws a small machine, up to 80 actions, and their arguments. A kernel call, such as "swap out", consists of
- * several atomic steps. An action is either a whole call or a single step. After a single step the call is unfinished,
- * so the next actions race with it. {@link ActionChain#run} ends by reading back and freeing all pages. Machines of
- * real size, known counterexamples and exhaustive searches are left to {@link LockstepContract}.
+ * <p>For each chain, jqwik draws a <em>preset</em>, which is a named size of the modelled machine with a set of
+ * operations. Then it draws up to 80 actions and their arguments. A kernel call, such as "swap out", consists of
+ * several atomic <em>steps</em>. Each step is an operation, such as {@code reclaim.unmap}, with arguments. An action is
+ * either a whole call or a single step. After a single step the call is unfinished, so the next actions race with it.
+ * {@link ActionChain#run} ends by reading back and freeing all pages.
+ *
+ * <p>The machines are far smaller than real ones. {@link LockstepContract} adds tests on machines of real size, replays
+ * of known counterexamples, and exhaustive searches. For details, see "What is checked when" in the manual's
+ * design-checks.md.
  *
  * <p>jqwik shrinks a failing chain by removing actions, and pagetwin then removes single steps. The property's failure
  * shows the shrunk chain and the minimised steps. It also names a counterexample file, and the command that replays
  * that file. A failing {@code @Always} method (an invariant) of the design is reported in the same way.
  *
- * <p>{@link #withAction} and {@link ActionChain#withInvariant} add your own code. A failure of your code gets no file,
- * since {@code pagetwin replay} cannot run your test. An invariant is checked after each action. To check the state
- * after all pages are freed, take the result of {@code run()}.
+ * <p>{@link #withAction} and {@link ActionChain#withInvariant} add your own code to a chain. If that code fails, no
+ * counterexample file is written, since {@code pagetwin replay} cannot run your test. An invariant is checked after
+ * each action. To check the final state, in which all pages are freed, use the result of {@code run()}.
  *
  * <p>Instances are immutable: each option returns a copy.
  */
@@ -89,19 +92,20 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** The directory for counterexamples and their reports. */
     Path reports = FailureReport.DEFAULT_DIRECTORY;
 
+    /** The most steps that a chain may take. See {@link #withMaxSteps}. */
     int maxSteps = Integer.MAX_VALUE;
     /** Whether {@link #withFullCoverage} was called. */
     boolean requiresFullCoverage;
 
     /**
-     * The actions of {@link #withAction}, with their weights. Each is a {@code CountedUserAction}, but the field
-     * cannot have that type, because the published javadoc is built without that class.
+     * The actions of {@link #withAction}, with their weights. Each action is a {@code CountedUserAction}. The field's
+     * type does not say so, because the javadoc of the public API is built without that internal class.
      */
     List<Tuple2<Integer, Action<Twin>>> userActions = List.of();
 
     /**
-     * Whether the same test class also runs {@link LockstepContract#searchAgrees}. That search checks whether enough of
-     * the design was tested, so the chains skip that check.
+     * Whether the chains skip the check that enough of the design was tested. They skip it if another test, such as
+     * {@link LockstepContract#searchAgrees}, makes that check.
      */
     boolean leavesCoverageToSearch;
 
@@ -122,7 +126,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Chains for your design. The reference's core mm code runs, and calls the methods of your class.
+     * Chains for your design. pagetwin's own implementation supplies the core mm code, which calls the methods of your
+     * class.
      *
      * @param design a public class with a public constructor without arguments
      * @param presets combinations of features such as {@code swapoff+mremap}, or names from
@@ -147,11 +152,11 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Chains for a built-in design. By default, some chains run on larger machines, and also make calls on whole ranges
-     * of pages, which test the implementation's optimised loops. Naming presets or restricting the operations turns
-     * those chains off.
+     * Chains for a design that is built into pagetwin. By default, some of these chains run on larger machines and make
+     * calls on whole ranges of pages, to test the implementation's optimised loops. There are no such chains if you
+     * name presets or restrict the operations.
      *
-     * @param design a name from {@code pagetwin list designs}; {@code mte} is the reference
+     * @param design a name from {@code pagetwin list designs}; {@code mte} is pagetwin's default implementation
      * @throws BadInput if the design or a preset is unknown, or no preset applies
      */
     public static LockstepChains of(String design, String... presets) {
@@ -172,10 +177,10 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      */
     @API(status = API.Status.INTERNAL)
     public static LockstepChains of(SeededBug bug, String... presets) {
-        // The faulty variant usually has the name of its original. If no built-in design has that name, use the
-        // variant.
-        Design base = Objects.requireNonNullElse(Designs.named(bug.design().name()), bug.design());
-        return ofBuiltIn(bug.design(), presets).comparing(Designs.defaultComparison(base));
+        // Find the original design by name, since a faulty variant usually keeps the name of its original. If no
+        // built-in design has that name, the variant stands in for the original.
+        Design original = Objects.requireNonNullElse(Designs.named(bug.design().name()), bug.design());
+        return ofBuiltIn(bug.design(), presets).comparing(Designs.defaultComparison(original));
     }
 
     static LockstepChains ofBuiltIn(Design design, String... presets) {
@@ -185,15 +190,15 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     private static LockstepChains inPresets(Design design, String... names) {
-        // Without names, this selects the default presets. An error message calls the argument "preset".
+        // If there are no names, this selects the default presets. The string "preset" is for error messages.
         return new LockstepChains(design, PresetSelection.expandNames("preset", List.of(names)));
     }
 
     /**
      * Uses only these operations.
      *
-     * @param names operations such as {@code reclaim.unmap}, or kernel paths such as {@code reclaim} for all their
-     *     steps
+     * @param names operations such as {@code reclaim.unmap}, or kernel paths such as {@code reclaim}. A path stands for
+     *     all operations that belong to it
      * @throws BadInput if a name is unknown, or none of the presets has it
      */
     public LockstepChains only(String... names) {
@@ -218,12 +223,15 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return where(op -> !kinds.contains(Ops.kindOf(op)));
     }
 
-    /** Uses only the operations that match, such as {@code op -> !(op instanceof Mmap mmap) || mmap.mte()}. */
+    /**
+     * Uses only the steps that meet the condition. For example, {@code op -> !(op instanceof Mmap mmap) || mmap.mte()}
+     * forbids an mmap without tags, and allows all other steps.
+     */
     public LockstepChains where(Predicate<Op> condition) {
         LockstepChains copy = copy();
         copy.isRestricted = true;
-        // An operation may be a Raced, which pairs a step with an access by another CPU. Raced.without unwraps the
-        // step, so that the user's condition need not know about races.
+        // A step may be wrapped in a Raced, which adds an access by another CPU. Raced.without removes the wrapper, so
+        // that the user's condition need not know about races.
         copy.allowed = allowed.and(op -> condition.test(Raced.without(op)));
         return copy;
     }
@@ -277,7 +285,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
 
     /**
      * Returns chains that compare all internal state. Such chains also fail where the design behaves correctly, but
-     * differently from the reference.
+     * differently from pagetwin's own implementation.
      */
     public LockstepChains strict() {
         return comparing(Compare.STATE);
@@ -341,7 +349,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return EdgeCases.none();
     }
 
-    /** Whether a preset has an operation of this kind that the restrictions allow. */
+    /** Whether at least one preset has a step of this kind of operation that is {@link #allowed}. */
     boolean allowsAnyStepOf(OpKind kind) {
         for (Preset preset : presets) {
             if (preset.enables(kind)) {

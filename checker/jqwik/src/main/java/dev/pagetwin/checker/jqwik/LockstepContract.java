@@ -30,8 +30,8 @@ import org.opentest4j.TestAbortedException;
 
 /**
  * A base class for testing a design against the specification: extend it and implement {@link #design}. A design is
- * your implementation of the kernel's hooks. A <em>preset</em> is a named size of the modelled machine, with a set of
- * operations. The subclass inherits five tests:
+ * your implementation of the hooks, which are the methods that the modelled kernel calls, for example to save tags. The
+ * subclass inherits five tests:
  *
  * <ul>
  *   <li>{@link #randomRunsAgree} runs <em>chains</em>, which are random sequences of operations that jqwik draws.
@@ -41,11 +41,12 @@ import org.opentest4j.TestAbortedException;
  *   <li>{@link #fixedCounterexamplesPass} replays the counterexamples (failing runs) of your earlier bugs.
  * </ul>
  *
- * <p>A failure prints the shortest run found and writes its
- * counterexample file and HTML report to {@link #reports}.
+ * <p>The tests run in <em>presets</em>. A preset is a named size of the modelled machine, with a set of operations. A
+ * failed test prints the shortest failing run that it has found. It also writes that run's counterexample file and HTML
+ * report to the directory {@link #reports}.
  *
- * <p>The system property {@code pagetwin.seed} sets the seed. {@code pagetwin.tries} sets the number of chains, and the
- * search has twice as many runs.
+ * <p>The system property {@code pagetwin.seed} sets the seed. {@code pagetwin.tries} sets the number of chains of
+ * {@link #randomRunsAgree}, and {@link #searchAgrees} then makes twice that number of runs.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public abstract class LockstepContract {
@@ -55,9 +56,9 @@ public abstract class LockstepContract {
     static final List<String> SUFFIXES = List.of(Counterexamples.EXTENSION, StepFile.EXTENSION);
 
     /**
-     * The default number of runs of {@link #searchAgrees}. The search follows a fixed schedule, which mixes random runs
-     * with replays of known counterexamples, runs on machines of real size, and exhaustive runs. For a user's design,
-     * this number is large enough to include all runs of the last two kinds.
+     * The default number of runs of {@link #searchAgrees}. The search follows a fixed schedule. Besides ordinary random
+     * runs, the schedule has replays of known counterexamples, runs on machines of real size, and exhaustive runs. For
+     * a user's design, 2,000 runs are enough to include all runs of real size and all exhaustive runs.
      */
     private static final int DEFAULT_RUNS = 2_000;
 
@@ -68,8 +69,8 @@ public abstract class LockstepContract {
     private static final int RUNS_PER_TRY = 2;
 
     /**
-     * The presets that {@link #everyStateAgrees} searches by default. They combine the three subjects of a design
-     * (swap, tag storage and contiguous PTEs) with fork, mremap, mprotect, zap and migration.
+     * The presets that {@link #everyStateAgrees} searches by default. A design can deal with three areas: swap, tag
+     * storage and contiguous PTEs. These presets combine each area with fork, mremap, mprotect, zap and migration.
      */
     private static final List<String> DEFAULT_EXHAUSTIVE_PRESETS = List.of(
             "swap+zap",
@@ -99,8 +100,8 @@ public abstract class LockstepContract {
 
     /**
      * The presets to search: combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin
-     * list presets}. By default the list is empty. The chains and the search then run in the presets of
-     * {@code pagetwin check}, and some small presets are searched exhaustively.
+     * list presets}. By default the list is empty. {@link #randomRunsAgree} and {@link #searchAgrees} then use the same
+     * presets as the command {@code pagetwin check}, and {@link #everyStateAgrees} uses a fixed list of small presets.
      */
     protected List<String> presets() {
         return List.of();
@@ -108,8 +109,8 @@ public abstract class LockstepContract {
 
     /**
      * The directory whose files {@link #fixedCounterexamplesPass} replays: counterexamples of fixed bugs, and
-     * hand-written lists of steps (step files). The default directory need not exist. Any other directory must exist,
-     * and a directory that exists must have such files.
+     * hand-written lists of steps (step files). If the default directory does not exist, the test passes without
+     * running anything. In all other cases, the directory must exist and contain at least one such file.
      */
     protected Path counterexamples() {
         return DEFAULT_COUNTEREXAMPLES;
@@ -136,17 +137,18 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The design passes the steps of each seeded bug's counterexample. A seeded bug is a deliberate mistake that
-     * pagetwin is known to catch. If {@link #presets} names presets, nothing is run, since each counterexample needs
-     * its own preset.
+     * The design has none of the seeded bugs. A seeded bug is a known mistake that pagetwin keeps in a faulty
+     * variant of its own code. This test replays the counterexample of each such bug on your design. Each
+     * counterexample needs its own preset, so nothing is run if {@link #presets} is not empty.
      *
      * @throws AssertionError if the design diverges
      */
     @Example
     public void seededBugsAreAbsent() {
+        // searchAgrees checks whether enough of the design was tested, so this test need not.
         TestSetup setup = new TestSetup(chains().leavingCoverageToSearch());
         RunSchedule schedule = setup.searchSchedule();
-        // The first runs of a schedule replay the counterexamples. replays() is their number.
+        // The search's schedule begins with the replays of the counterexamples. This test makes only those runs.
         if (schedule.replayCount() == 0) {
             printNothingToRun("seededBugsAreAbsent", "presets were named");
             return;
@@ -157,8 +159,8 @@ public abstract class LockstepContract {
 
     /**
      * The design passes the random search of {@code pagetwin check}. The search includes machines of real size and
-     * exhaustive runs. It takes only its seed from jqwik. The test also fails if one of the design's {@code @Sometimes}
-     * conditions is never met.
+     * exhaustive runs. jqwik supplies only the seed, and pagetwin generates the runs. The design may mark boolean
+     * methods with {@code @Sometimes}, and the test also fails if one of those never returns true.
      *
      * @throws AssertionError if the design diverges
      */
@@ -170,6 +172,8 @@ public abstract class LockstepContract {
         setup.searchExecutor().execute("searchAgrees", planRuns(schedule, count, seed));
         ChainStatistics statistics = ChainStatistics.current();
         if (presets().isEmpty()) {
+            // All default presets were searched. So if pagetwin noticed a leak while it loaded the design, some run
+            // must have reproduced that leak.
             statistics.requirements().requireKnownBugsReproduced();
         }
         // A PASS lists the parts of the schedule that this number of runs has not reached.
@@ -198,7 +202,8 @@ public abstract class LockstepContract {
         LockstepChains chains = chains();
         List<String> presets = presets().isEmpty() ? DEFAULT_EXHAUSTIVE_PRESETS : presets();
         JunitCheck check = new JunitCheck("everyStateAgrees", reports());
-        // The JunitCheck turns the verdict into a JUnit result, and also writes the counterexample of a failure.
+        // The JunitCheck has two roles. It turns the verdict into a JUnit result. And as the argument of
+        // runInJUnitSuite, it writes the counterexample of a failure.
         check.run(context -> ExhaustiveCheck.ofAllStates(chains.design, chains.compare(), presets)
                 .runInJUnitSuite(check, context));
     }
@@ -211,8 +216,8 @@ public abstract class LockstepContract {
      * @throws TestAbortedException if all files are skipped
      * @throws IOException if the directory cannot be read
      * @throws BadInput if a file cannot be read, or is malformed
-     * @throws CexException only from an override. Version 2.0 declared it, and overrides of that version must still
-     *     compile
+     * @throws CexException never from this implementation. The method declared it in version 2.0, and still declares it
+     *     so that overrides written for that version compile
      */
     @Example
     public void fixedCounterexamplesPass() throws IOException, CexException {
@@ -222,8 +227,10 @@ public abstract class LockstepContract {
             return;
         }
         List<Path> files = JunitCheck.files(counterexamples(), SUFFIXES);
-        // Loading a design calls its hooks thousands of times. So first replay the files on a copy that is loaded
-        // without those calls. A debugger's breakpoint in a hook then stops in the counterexample.
+        // The next line only helps with debugging. To learn how to find a design's leaks, pagetwin calls its hooks
+        // thousands of times while loading it, and a breakpoint in a hook would stop in those calls. So first replay
+        // the files on a copy that is loaded without the leak check. The breakpoint then stops in a counterexample
+        // first.
         DebuggerReplay.replayInAdvance(() -> UserDesign.loadWithoutLeakCheck(design(), parameters()), files);
         Design design = LockstepChains.load(design(), parameters());
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", reports());
@@ -239,8 +246,8 @@ public abstract class LockstepContract {
     }
 
     /**
-     * Provides the {@link #chains} to jqwik. This is a separate method, since jqwik would not find an override of
-     * {@code chains()} that lacks the {@code @Provide} annotation.
+     * Provides the {@link #chains} to jqwik. {@code chains()} is not the provider itself, because jqwik would then miss
+     * an override that forgets to repeat the {@code @Provide} annotation.
      */
     @Provide
     protected final Arbitrary<ActionChain<Twin>> anyChain() {

@@ -15,23 +15,39 @@ import org.objectweb.asm.tree.MethodInsnNode;
 import org.objectweb.asm.tree.MethodNode;
 import org.objectweb.asm.tree.TypeInsnNode;
 
-/** A method in one of the user's class files, as the ASM library has parsed it. */
+/**
+ * The bytecode of one method of a design, which is the user's implementation under test. This record tells which source
+ * lines the method has and which methods it calls, so that pagetwin can report the lines that a test never ran.
+ *
+ * @param owner the class that declares the method, as the ASM library has parsed it
+ * @param code the method, as ASM has parsed it
+ */
 record DesignMethod(ClassNode owner, MethodNode code) {
     static final String STATIC_INITIALISER = "<clinit>()V";
 
-    /** Captures {@code save} in {@code lambda$save$0}, javac's name for a lambda in that method. */
+    /** Matches javac's name for a lambda, such as {@code lambda$save$0}. Group 1 is the enclosing method's name. */
     private static final String LAMBDA_NAME = "^lambda\\$(.+?)\\$.*";
 
-    /** A constructor's name, and the names that javac uses for the lambdas of constructors and static initialisers. */
+    /**
+     * The names that stand for initialisation code. A constructor is named {@code <init>}. javac names a lambda in a
+     * constructor {@code lambda$new$0}, and a lambda in a static initialiser {@code lambda$static$0}.
+     */
     private static final Set<String> INITIALISER_NAMES = Set.of("<init>", "new", "static");
 
-    /** Matches the package and the outer classes in an internal name. The number of an anonymous class stays. */
+    /**
+     * Matches all that comes before a class's simple name, such as {@code example/Pool$} in {@code example/Pool$Entry}.
+     * The match never ends before a digit, so the anonymous class {@code example/Pool$1} keeps the name {@code Pool$1}.
+     */
     private static final String QUALIFIER = ".*[/$](?=\\D)";
 
     /**
      * A method that an instruction refers to.
      *
-     * @param deferred whether the instruction only makes a lambda or a method reference of it
+     * @param owner the internal name of the method's class, such as {@code example/Pool}
+     * @param signature the method's name and descriptor, such as {@code save()[J}
+     * @param virtual whether an override in a subtype may run instead
+     * @param deferred true if the instruction does not call the method, but creates a lambda or a method reference that
+     *     may call it later
      */
     record Callee(String owner, String signature, boolean virtual, boolean deferred) {
         static Callee ofCall(MethodInsnNode call) {
@@ -45,6 +61,7 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         }
     }
 
+    /** The method's name and descriptor, such as {@code save()[J}. */
     String signature() {
         return code.name + code.desc;
     }
@@ -61,6 +78,7 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return (code.access & Opcodes.ACC_STATIC) == 0 && !code.name.equals("<init>");
     }
 
+    /** Whether this method is a constructor, and the constructor that it calls belongs to its superclass. */
     boolean isSuperConstructor(Callee constructor) {
         return code.name.equals("<init>") && constructor.owner().equals(owner.superName);
     }
@@ -100,6 +118,7 @@ record DesignMethod(ClassNode owner, MethodNode code) {
                     && type.desc.equals("java/lang/AssertionError")) {
                 inFailedAssertion = true;
             }
+            // Keep every line marker, since it also gives the line of the instructions after the throw.
             if (!inFailedAssertion || instruction instanceof LineNumberNode) {
                 passing.add(instruction);
             }
@@ -110,15 +129,16 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return passing;
     }
 
-    /** The lines of {@link #passingInstructions}; empty if the class has no line numbers. */
+    /** The source lines that a passing test can run; empty if the class file has no line numbers. */
     Set<Integer> lines() {
         Set<Integer> lines = new TreeSet<>();
-        int line = 0;
+        int line = 0; // 0 until the first line marker
         for (AbstractInsnNode instruction : passingInstructions()) {
+            // Labels and other pseudo-instructions have a negative opcode.
+            boolean isRealInstruction = instruction.getOpcode() >= 0;
             if (instruction instanceof LineNumberNode number) {
                 line = number.line;
-            } else if (instruction.getOpcode() >= 0 && line > 0) {
-                // Labels and other pseudo-instructions have a negative opcode.
+            } else if (isRealInstruction && line > 0) {
                 lines.add(line);
             }
         }
@@ -130,7 +150,7 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return calleesOf(instructions());
     }
 
-    /** The callees, apart from those that only build the message of a failed assertion. */
+    /** Like {@link #allCallees}, but without the calls that build the error of a failed assertion. */
     List<Callee> calleesInPassingTest() {
         return calleesOf(passingInstructions());
     }
@@ -144,6 +164,7 @@ record DesignMethod(ClassNode owner, MethodNode code) {
                 // A read of a static field may run the static initialiser of its class.
                 callees.add(new Callee(field.owner, STATIC_INITIALISER, /* virtual= */ false, /* deferred= */ false));
             } else if (instruction instanceof InvokeDynamicInsnNode lambda) {
+                // The body of a lambda is among the arguments of the instruction's bootstrap method (bsm).
                 for (Object argument : lambda.bsmArgs) {
                     if (argument instanceof Handle body) {
                         callees.add(Callee.ofLambdaBody(body));

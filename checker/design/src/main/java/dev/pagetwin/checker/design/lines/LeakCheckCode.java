@@ -14,10 +14,13 @@ import org.objectweb.asm.tree.FieldInsnNode;
 import org.objectweb.asm.tree.VarInsnNode;
 
 /**
- * What the bytecode of a design's own {@code leakedTags} does. A design without that method reads and reports nothing.
+ * The result of analysing the bytecode of a design's leak check. A design is the user's implementation under test. Its
+ * leak check is the optional method {@code leakedTags(Consumer<String> report)}, which calls {@code report} for each
+ * leak of saved tags that it finds.
  *
- * @param canReport whether the method uses its parameter
- * @param fieldsRead the names of the instance fields that it reads, itself or in the user's methods that it calls
+ * @param canReport whether {@code leakedTags} uses its parameter {@code report}; false if the design lacks the method
+ * @param fieldsRead the names of the instance fields that {@code leakedTags} reads, either directly or through other
+ *     methods of the user; empty if the design lacks the method
  */
 public record LeakCheckCode(boolean canReport, Set<String> fieldsRead) {
     private static final String SIGNATURE = "leakedTags(Ljava/util/function/Consumer;)V";
@@ -26,14 +29,17 @@ public record LeakCheckCode(boolean canReport, Set<String> fieldsRead) {
     private static final int FIRST_PARAMETER = 1;
 
     /**
-     * Reads the code of a design.
+     * Analyses the {@code leakedTags} method of a design.
      *
-     * @param classpath finds the file of one of the design's own classes, by its full name
+     * @param className the full name of the design's class
+     * @param classpath finds the class file for a full class name; gives null if the class is not the user's
      */
     public static LeakCheckCode analyse(String className, Function<String, @Nullable URL> classpath) {
         String design = className.replace('.', '/');
         ReachableCode code = ReachableCode.read(design, classpath);
+        // This list has one element, or is empty if the design does not implement the method.
         List<DesignMethod> leakedTags = code.resolve(design, SIGNATURE).toList();
+        // Collect the field reads of leakedTags, and of all methods that it calls directly or indirectly.
         Set<String> fieldsRead = new HashSet<>();
         Set<DesignMethod> visited = new HashSet<>();
         Deque<DesignMethod> pending = new ArrayDeque<>(leakedTags);

@@ -24,15 +24,17 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Measures which lines of one loaded design have run, with the JaCoCo library. Thread-safe.
+ * Measures which lines of a design (the user's implementation under test) have run, with the JaCoCo library. Each time
+ * that pagetwin loads a design, the design gets its own class loader and its own instance of this class. Thread-safe.
  *
- * <p>JaCoCo inserts probes into a class: each is an element of a boolean array, which the code sets when it passes.
+ * <p>JaCoCo gives each class an array of booleans, called <em>probes</em>. It instruments the class's code so that a
+ * probe is set whenever execution passes a certain point. The measurement has four stages:
  *
  * <ol>
  *   <li>{@link #instrumentReachableClasses} inserts the probes into all class files that the design can reach.
  *   <li>The design's class loader gets those class files from {@link #withProbes}.
  *   <li>At run time, each class fetches its array from {@link #probesOf}.
- *   <li>{@link #notes} turns the arrays into sentences on the lines that never ran.
+ *   <li>{@link #notes} turns the arrays into messages that name the lines that never ran.
  * </ol>
  */
 public final class LineCoverage {
@@ -51,6 +53,7 @@ public final class LineCoverage {
     /** The class files with probes, by the full name of the class. */
     private final Map<String, byte[]> instrumented = new HashMap<>();
 
+    /** The original class files of the instrumented classes. */
     private final List<ReachableCode.ClassFile> classes = new ArrayList<>();
 
     /** The methods whose lines are expected to run. */
@@ -63,7 +66,7 @@ public final class LineCoverage {
     private final List<String> problems = new ArrayList<>();
 
     /**
-     * Instruments a design and its helpers. Call it before any of them is loaded.
+     * Instruments a design's class, and the user's other classes that it uses. Call this before any of them is loaded.
      *
      * @param className the full name of the design's class
      * @param classpath finds the file of one of the user's classes, by its full name
@@ -95,7 +98,12 @@ public final class LineCoverage {
         }
     }
 
-    /** Allocates a class's probes, and writes the code by which the class gets them. Returns that code's stack size. */
+    /**
+     * JaCoCo calls this method for each class that it instruments. The method allocates the class's probes, and emits
+     * the bytecode for the call {@code LineCoverage.probesOf(TheClass.class, classId)}.
+     *
+     * @return the number of stack slots that the emitted bytecode needs
+     */
     private int emitProbeLookup(long classId, String className, int probeCount, MethodVisitor code) {
         probes.putIfAbsent(classId, new ExecutionData(classId, className, probeCount));
         code.visitLdcInsn(Type.getObjectType(className));
@@ -110,9 +118,9 @@ public final class LineCoverage {
     }
 
     /**
-     * Called by each instrumented class, before its first line runs.
+     * Returns the probes of an instrumented class. The class itself calls this method, before its first line runs.
      *
-     * @throws IllegalStateException if the class was not instrumented for its loader
+     * @throws IllegalStateException if the class's loader has no probes for the class
      */
     public static boolean[] probesOf(Class<?> type, long classId) {
         ExecutionData data = type.getClassLoader() instanceof Loader loader
@@ -128,7 +136,7 @@ public final class LineCoverage {
         return probes.get(classId);
     }
 
-    /** The class file to load: with probes if it is part of the design, else as given. */
+    /** Returns the instrumented version of a class file, or {@code classFile} itself if there is no such version. */
     public synchronized byte[] withProbes(String className, byte[] classFile) {
         return instrumented.getOrDefault(className, classFile);
     }
@@ -141,7 +149,10 @@ public final class LineCoverage {
         return calledSignatures.stream().anyMatch(Pattern.compile(signature).asMatchPredicate()) || !problems.isEmpty();
     }
 
-    /** Forgets what has run so far, because its results were not checked. */
+    /**
+     * Forgets what has run so far. While pagetwin loads a design, it runs the design without comparing it with the
+     * specification. The lines that run then must not count as tested.
+     */
     public synchronized void reset() {
         probes.values().forEach(ExecutionData::reset);
     }
@@ -160,7 +171,7 @@ public final class LineCoverage {
     }
 
     /**
-     * Adds the hits of another copy of the design.
+     * Adds the hits of another copy of the same design, which another class loader has loaded.
      *
      * @throws IllegalArgumentException if that copy has other class files
      */
@@ -174,7 +185,10 @@ public final class LineCoverage {
         }
     }
 
-    /** The notes of a PASS: how many lines ran, and which did not. Call it when no thread runs the design. */
+    /**
+     * The messages to print when the design has passed its test: how many lines ran, and which did not. Call this only
+     * when no thread runs the design.
+     */
     public synchronized List<String> notes() {
         ExecutionDataStore store = new ExecutionDataStore();
         probes.values().forEach(store::put);

@@ -22,17 +22,22 @@ import org.jacoco.core.data.ExecutionDataStore;
 import org.objectweb.asm.tree.MethodNode;
 
 /**
- * Turns the probes (flags that running code sets) of {@link LineCoverage} into sentences for the user, such as "40 of
- * 43 lines of the design ran" and "never ran: Pool.java:17-19 in free()". A line has run if any of its instructions has
- * run.
+ * Describes the line coverage of a design (the user's implementation under test) in notes such as "40 of 43 lines of
+ * the design ran" and "never ran: Pool.java:17-19 in free()". A line has run if any of its instructions has run.
+ *
+ * <p>{@link LineCoverage} measures the coverage with the JaCoCo library. It then calls {@link #addClass} for each class
+ * of the design, and finally {@link #notes}.
  */
 final class LineCoverageNotes {
-    /** A method as the source has it, together with its lambdas. */
+    /** A method in the source. Its lambdas count as a part of it, although they are separate methods in bytecode. */
     private record SourceMethod(String file, String owner, String name) {}
 
     private record FileLine(String file, int number) {}
 
+    /** The methods whose lines are expected to run. All other methods are ignored. */
     private final Set<DesignMethod> testable;
+
+    /** JaCoCo's record of the code that has run. A probe is a flag that the code sets when it passes. */
     private final ExecutionDataStore probes;
 
     /** Every line that is expected to run, with its method. */
@@ -62,7 +67,7 @@ final class LineCoverageNotes {
         }
         for (MethodNode code : file.type().methods) {
             DesignMethod method = new DesignMethod(file.type(), code);
-            // JaCoCo leaves out what the compiler has generated.
+            // The coverage is null for a method that the compiler has generated, since JaCoCo skips such methods.
             IMethodCoverage coverage = bySignature.get(method.signature());
             if (coverage != null && testable.contains(method)) {
                 addMethod(method, coverage);
@@ -87,6 +92,7 @@ final class LineCoverageNotes {
         }
     }
 
+    /** The count of lines that ran, followed by a note for each method that has lines that never ran. */
     List<String> notes() {
         List<String> notes = new ArrayList<>();
         if (!methodByLine.isEmpty()) {
@@ -121,15 +127,15 @@ final class LineCoverageNotes {
         notes.add("never ran: " + fileName + ":" + ranges(missed) + relation + method.name() + "()");
     }
 
-    /** Ascending numbers as in {@code 3-5,9}. */
+    /** Formats ascending numbers as ranges. For example, 3, 4, 5 and 9 give {@code 3-5,9}. */
     private static String ranges(List<Integer> numbers) {
         StringJoiner text = new StringJoiner(",");
-        int first = 0;
+        int startIndex = 0; // where the current range begins
         for (int i = 0; i < numbers.size(); i++) {
             boolean endsRange = i == numbers.size() - 1 || numbers.get(i + 1) > numbers.get(i) + 1;
             if (endsRange) {
-                text.add(numbers.get(first) + (first == i ? "" : "-" + numbers.get(i)));
-                first = i + 1;
+                text.add(numbers.get(startIndex) + (startIndex == i ? "" : "-" + numbers.get(i)));
+                startIndex = i + 1;
             }
         }
         return text.toString();

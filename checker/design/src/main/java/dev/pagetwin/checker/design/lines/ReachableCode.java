@@ -18,25 +18,27 @@ import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.tree.ClassNode;
 
 /**
- * The bytecode that a design can reach, read from its class files without loading them. Only the user's own classes are
- * read, and no libraries.
+ * Finds the methods that a design (the user's implementation under test) can reach. It reads the class files without
+ * loading the classes. Only the user's own classes are read, and no libraries.
  *
- * <p>The search starts at the design's public constructors and instance methods, and follows every call. When it meets
- * the creation of an object, it adds all instance methods of that class, since the JDK or pagetwin may call any of
- * them.
+ * <p>The search starts at the design's public constructors and instance methods, and follows every call. If reachable
+ * code creates an object, all instance methods of the object's class count as reachable too, since the JDK or pagetwin
+ * may call any of them.
  *
  * <p>Classes are given by their internal names, such as {@code example/BySlot}. A signature is a method's name followed
  * by its descriptor, such as {@code save()[J}.
  */
 final class ReachableCode {
-    /** A class file, as it is on disk and parsed. */
+    /** A class file, both as raw bytes and as the ASM library has parsed it. */
     record ClassFile(byte[] bytes, ClassNode type) {}
 
+    /** Finds the class file for a name such as {@code example.BySlot}; gives null if the class is not the user's. */
     private final Function<String, @Nullable URL> classpath;
 
     /** Caches the class files by internal name. The value is empty for a class that is not the user's. */
     private final Map<String, Optional<ClassFile>> files = new TreeMap<>();
 
+    /** The reachable methods found so far. */
     private final Set<DesignMethod> methods = new LinkedHashSet<>();
 
     /** The classes of which the reachable code creates instances. */
@@ -59,7 +61,7 @@ final class ReachableCode {
         return code;
     }
 
-    /** The methods that are called somewhere, and the instance methods of each class that has instances. */
+    /** All reachable methods. */
     Set<DesignMethod> methods() {
         return methods;
     }
@@ -69,7 +71,7 @@ final class ReachableCode {
         return declaredIn(type).filter(DesignMethod::isPublicConstructor).toList();
     }
 
-    /** The classes of {@link #methods}. */
+    /** The classes that declare at least one reachable method. */
     List<ClassFile> classes() {
         return methods.stream()
                 .map(method -> method.owner().name)
@@ -84,17 +86,20 @@ final class ReachableCode {
     }
 
     /**
-     * The methods that a call may run. For a virtual call, that is the implementation in each instantiated subtype, or
-     * the named method itself if it is private.
+     * The methods that a call may run. A virtual call dispatches on the class of the receiver. The receiver may be of
+     * any instantiated subtype of the class that the call names.
      */
     Stream<DesignMethod> possibleTargets(DesignMethod.Callee callee) {
         if (!callee.virtual()) {
             return resolve(callee.owner(), callee.signature());
         }
-        Stream<DesignMethod> overriding = instantiated.stream()
+        Stream<DesignMethod> implementations = instantiated.stream()
                 .filter(type -> isSubtype(type, callee.owner()))
                 .flatMap(type -> resolve(type, callee.signature()));
-        return Stream.concat(resolve(callee.owner(), callee.signature()).filter(DesignMethod::isPrivate), overriding);
+        // javac also uses a virtual call for a private method, although such a method cannot be overridden.
+        Stream<DesignMethod> privateTarget =
+                resolve(callee.owner(), callee.signature()).filter(DesignMethod::isPrivate);
+        return Stream.concat(privateTarget, implementations);
     }
 
     /**
@@ -127,7 +132,9 @@ final class ReachableCode {
             return;
         }
         for (DesignMethod.Callee callee : method.allCallees()) {
-            if (callee.signature().startsWith("<init>") && !method.isSuperConstructor(callee)) {
+            // A constructor call creates an object, unless it is a call of super(...).
+            boolean createsObject = callee.signature().startsWith("<init>") && !method.isSuperConstructor(callee);
+            if (createsObject) {
                 markInstantiated(callee.owner());
             }
             resolve(callee.owner(), callee.signature()).toList().forEach(this::markReachable);

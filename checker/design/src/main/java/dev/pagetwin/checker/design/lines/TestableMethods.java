@@ -13,22 +13,29 @@ import java.util.stream.Stream;
 import org.objectweb.asm.Type;
 
 /**
- * Chooses the methods of a design (the implementation under test) whose lines a random test is expected to run, for
- * {@link LineCoverage}. The following code is exempt, and so is any method that only exempt code calls:
+ * Chooses the methods of a design (the implementation under test) that a random test is expected to run.
+ * {@link LineCoverage} reports unexecuted lines only in these methods. The methods through which pagetwin calls a
+ * design are its <em>hooks</em>.
+ *
+ * <p>The following code is exempt, which means that a test need not run it:
  *
  * <ul>
- *   <li>{@code canSave}, {@code save} and {@code load}, which are for {@code explore};
- *   <li>static initialisers, {@code savesAtUnmap} and {@code scrubs}, which may run only once, before the test;
- *   <li>the design's constructors if it has several, since a test runs only the constructor that its parameters select;
+ *   <li>the hooks {@code canSave}, {@code save} and {@code load}, with which an exhaustive search copies the design's
+ *       state;
+ *   <li>static initialisers, and the hooks {@code savesAtUnmap} and {@code scrubs}, which return fixed settings. This
+ *       code may run only once, before the test begins;
+ *   <li>the design's constructors if it has several, since a test uses only one of them;
  *   <li>methods of a superclass that the design overrides;
- *   <li>the message of a failed assertion.
+ *   <li>the code that builds the message of a failed assertion;
+ *   <li>any method that only exempt code calls.
  * </ul>
  */
 final class TestableMethods {
-    /** Each hook is given by its name and JVM descriptor. A hook is a method of the design that the kernel calls. */
+    /** The exempt hooks, each given by its name and JVM descriptor. */
     private static final Set<String> EXEMPT_HOOKS =
             Set.of("canSave()Z", "save()[J", "load([J)V", "savesAtUnmap()Z", "scrubs()Z");
 
+    /** All hooks, in the same notation. */
     private static final Set<String> HOOKS = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
             .flatMap(kind -> Stream.of(kind.getMethods()))
             .map(hook -> hook.getName() + Type.getMethodDescriptor(hook))
@@ -42,7 +49,7 @@ final class TestableMethods {
     /** The methods that a test need not run. */
     private final Set<DesignMethod> exempt = new HashSet<>();
 
-    /** The methods that a test must run, together with everything that they call. */
+    /** The methods that a test is expected to run. {@link #find} adds everything that they call. */
     private final Set<DesignMethod> entryPoints = new HashSet<>();
 
     private TestableMethods(String design, ReachableCode code) {
@@ -51,7 +58,7 @@ final class TestableMethods {
     }
 
     /**
-     * Returns the methods whose lines count.
+     * Returns the methods that a test is expected to run.
      *
      * @param design the internal name of the design's class
      */
@@ -60,10 +67,11 @@ final class TestableMethods {
         methods.classifyInstanceMethods();
         methods.exemptAlternativeConstructors();
         methods.exemptInitialisersAndAssertionMessages();
-        methods.requireMethodsThatNoExemptCodeCalls();
+        methods.requireRemainingMethods();
         return methods.withCallees(methods.entryPoints);
     }
 
+    /** Exempts the overridden methods and the {@link #EXEMPT_HOOKS}. Makes the design's other hooks entry points. */
     private void classifyInstanceMethods() {
         List<DesignMethod> instanceMethods = code.declaredAndInheritedMethods(design)
                 .filter(DesignMethod::isCallableOnInstance)
@@ -96,11 +104,15 @@ final class TestableMethods {
         }
     }
 
-    /** Even a method that nothing seems to call must run. It may be a callback, or a hook with a wrong signature. */
-    private void requireMethodsThatNoExemptCodeCalls() {
-        Set<DesignMethod> calledByExempt = withCallees(exempt);
+    /**
+     * Makes an entry point of each method that exempt code does not reach. This includes methods that nothing seems to
+     * call. Such a method may be a callback. Or it may be meant as a hook but have the wrong signature, and then the
+     * user should learn that it never ran.
+     */
+    private void requireRemainingMethods() {
+        Set<DesignMethod> exemptAndTheirCallees = withCallees(exempt);
         for (DesignMethod method : code.methods()) {
-            if (!calledByExempt.contains(method)) {
+            if (!exemptAndTheirCallees.contains(method)) {
                 entryPoints.add(method);
             }
         }
@@ -116,8 +128,8 @@ final class TestableMethods {
     }
 
     /**
-     * The lambdas that a method creates. An initialiser may be exempt, but its lambdas are not, since they run later,
-     * like any other code.
+     * The lambdas that a method creates. The lambdas of an exempt constructor or static initialiser are not exempt
+     * themselves, since they run later, during the test.
      */
     private List<DesignMethod> lambdasIn(DesignMethod method) {
         return method.allCallees().stream()
@@ -127,19 +139,24 @@ final class TestableMethods {
     }
 
     /**
-     * The given methods, and all that they call directly or indirectly, apart from static initialisers and failed
-     * assertions.
+     * The given methods, and all methods that they call directly or indirectly. The search does not enter static
+     * initialisers, and ignores the calls that build the message of a failed assertion.
      */
     private Set<DesignMethod> withCallees(Set<DesignMethod> callers) {
         Set<DesignMethod> reached = new HashSet<>(callers);
         Deque<DesignMethod> queue = new ArrayDeque<>(callers);
         while (!queue.isEmpty()) {
             DesignMethod method = queue.remove();
-            method.calleesInPassingTest().stream()
+            List<DesignMethod> targets = method.calleesInPassingTest().stream()
                     .filter(callee -> !callee.signature().equals(DesignMethod.STATIC_INITIALISER))
                     .flatMap(code::possibleTargets)
-                    .filter(reached::add)
-                    .forEach(queue::add);
+                    .toList();
+            for (DesignMethod target : targets) {
+                boolean isNew = reached.add(target);
+                if (isNew) {
+                    queue.add(target);
+                }
+            }
         }
         return reached;
     }

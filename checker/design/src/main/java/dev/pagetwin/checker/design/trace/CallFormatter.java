@@ -22,32 +22,40 @@ import java.util.StringJoiner;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Formats a recorded call of a hook (a method of the design under test) or of a kernel service that the hook uses, such
- * as {@code swapRestore(slot=s0, pfn=p1)}.
+ * Formats a recorded call for the report of a failure, for example as {@code swapRestore(slot=s0, pfn=p1)}. The call
+ * goes from the kernel to the design (the implementation under test), or from the design to the kernel.
  *
- * <p>Numbers are printed with the symbols that a counterexample's steps use: {@code p1} is a frame, {@code s0} a swap
- * slot, {@code v2} an address and {@code o0} a file offset. A parameter's annotation or name tells which kind of number
- * it holds. Every {@code long} is decoded as a PTE.
+ * <p>Numbers are printed with the symbols that a counterexample's steps use: {@code p1} is a page frame, {@code s0} a
+ * swap slot, {@code v2} a virtual address, {@code o0} a file offset and {@code A} a process. A parameter's annotation
+ * or name tells which kind of number it holds. Every {@code long} is decoded as a PTE.
  */
 final class CallFormatter {
-    /** The name of the buffer parameter into which a query writes tags, one in each byte. */
+    /**
+     * The name of an output parameter. Methods such as {@code expectedTags} write a page's tags into this buffer, one
+     * tag in each byte. They return false if they have found no tags.
+     */
     private static final String TAGS_OUT = "tagsOut";
 
+    /** The size of the modelled machine: its numbers of processes, swap slots and so on. */
     private final Bounds bounds;
 
     CallFormatter(Bounds bounds) {
         this.bounds = bounds;
     }
 
-    /** The method, its arguments and its result. Buffers are printed as the call has left them. */
+    /**
+     * Formats the method's name, its arguments, and its result or exception. A buffer is printed with the contents that
+     * it has after the call.
+     */
     String format(Invocation call, Invocation.Completion completion) {
         Method method = call.method();
         StringJoiner text = new StringJoiner(", ", method.getName() + "(", ")");
         Parameter[] parameters = method.getParameters();
         for (int i = 0; i < parameters.length; i++) {
             String name = parameters[i].getName();
-            // Omit the buffer of a query that has found no tags, since it still holds the tags of some other page.
-            if (!name.equals(TAGS_OUT) || Boolean.TRUE.equals(completion.result())) {
+            // If the call has found no tags, its buffer still holds the tags of some other page. Omit the buffer then.
+            boolean isStaleBuffer = name.equals(TAGS_OUT) && !Boolean.TRUE.equals(completion.result());
+            if (!isStaleBuffer) {
                 text.add(name + "=" + formatValue(name, parameters[i].getAnnotatedType(), call.arguments()[i]));
             }
         }
@@ -65,13 +73,16 @@ final class CallFormatter {
         return formatValue(/* name= */ "", method.getAnnotatedReturnType(), completion.result());
     }
 
-    /** The symbols of the frames, slots, addresses and processes that occur in the call's arguments and result. */
+    /**
+     * Lists the objects that a call is about: the frames, slots, addresses and processes in its arguments and result.
+     * Each object is given by its symbol, such as {@code p1}. The symbols are picked out of the formatted values.
+     */
     TracedCall.Operands operands(Invocation call, Invocation.Completion completion) {
         Method method = call.method();
         Parameter[] parameters = method.getParameters();
         Set<String> symbols = new LinkedHashSet<>();
         Set<String> symbolsOfFirstArgument = Set.of();
-        String process = "";
+        String process = ""; // stays empty unless the first argument is a process
         for (int i = 0; i < parameters.length; i++) {
             String name = parameters[i].getName();
             String value = formatValue(name, parameters[i].getAnnotatedType(), call.arguments()[i]);
@@ -85,9 +96,11 @@ final class CallFormatter {
         if (returnsValue) {
             symbols.addAll(ObjectSymbols.in(formatResult(method, completion)));
         }
-        return new TracedCall.Operands(symbols, symbolsOfFirstArgument, process, returnsValue || completion.threw());
+        boolean hasResult = returnsValue || completion.threw();
+        return new TracedCall.Operands(symbols, symbolsOfFirstArgument, process, hasResult);
     }
 
+    /** Says why a call has not returned: it broke a locking rule, ran in an endless loop, or threw an exception. */
     private static String describeAbort(Throwable thrown) {
         if (LockRules.Violation.findAmongCauses(thrown) != null) {
             return "is stopped for its locks";
@@ -97,6 +110,7 @@ final class CallFormatter {
                 : "throws " + thrown.getClass().getSimpleName();
     }
 
+    /** Formats an argument or a result. {@code name} is the parameter's name, or empty for a result. */
     private String formatValue(String name, AnnotatedType type, @Nullable Object value) {
         if (value instanceof Long pte) {
             return pte == PteCodec.NONE ? "none" : "[" + describePte(pte) + "]";
@@ -107,9 +121,10 @@ final class CallFormatter {
         if (value instanceof byte[] tags && name.equals(TAGS_OUT)) {
             StringBuilder digits = new StringBuilder();
             for (byte tag : tags) {
-                boolean isValidTag = tag == (tag & 0xf);
+                boolean isValidTag = tag == (tag & 0xf); // a tag has four bits
                 digits.append(isValidTag ? Character.forDigit(tag, 16) : '?');
             }
+            // Abbreviate long runs of the same digit.
             return RunLengths.ofTags(digits.toString());
         }
         return ObjectText.of(value);
@@ -131,11 +146,17 @@ final class CallFormatter {
         return (name.equals("offset") ? "o" : "") + number;
     }
 
+    /**
+     * Describes a PTE, for example as {@code swap s0 exclusive}. The flag "waiting" means that the PTE is inaccessible
+     * until memory has been reserved for the page's tags.
+     */
     private String describePte(long pte) {
         if (PteCodec.isMigration(pte)) {
             return "migrating p" + PteCodec.migrationPfn(pte);
         }
         if (PteCodec.isSwap(pte)) {
+            // A swap entry has a device (its "type") and an offset. The symbols number the slots of all devices in a
+            // row.
             int slotsPerDevice = bounds.slots() / bounds.devices();
             int slot = PteCodec.swapType(pte) * slotsPerDevice + PteCodec.swapOffset(pte);
             return "swap s" + slot + (PteCodec.swapExclusive(pte) ? " exclusive" : "");

@@ -17,27 +17,38 @@ import org.objectweb.asm.tree.LineNumberNode;
 import org.objectweb.asm.tree.MethodNode;
 
 /**
- * A position in the source: where a hook is implemented, or where it calls a service. A hook is a method of the design
- * under test that the kernel calls, and a service is a method of the kernel that a hook calls.
+ * The source location that a failure's report shows beside a recorded call. The calls go between the kernel and a
+ * design, which is the implementation under test. There are two kinds:
  *
- * @param text the file and line, or why there is none
- * @param byUser whether the code is the user's, and not inherited from pagetwin
+ * <ul>
+ *   <li>A <em>hook</em> is a method of the design that the kernel calls. The report shows where it is implemented.
+ *   <li>A <em>service</em> is a method of the kernel that a hook calls. The report shows the line of the call.
+ * </ul>
+ *
+ * @param text the file and line, such as {@code Pool.java:17}, or a phrase such as "not implemented"
+ * @param byUser whether the location is in the user's code, and not in a superclass from pagetwin
  */
 record CallSourceLocation(String text, boolean byUser) {
     static final CallSourceLocation NOT_IMPLEMENTED =
             new CallSourceLocation(TracedCall.NOT_IMPLEMENTED, /* byUser= */ false);
 
-    /** The place of a call that was recorded without details. */
+    /** Stands in for a location that was not looked up, or could not be found. */
     static final CallSourceLocation UNKNOWN = new CallSourceLocation("", /* byUser= */ false);
 
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
-    /** The first line of the design's implementation of a hook. */
+    /**
+     * The first line of the design's implementation of a hook. If the user has not implemented the hook, the result
+     * says so, or names the class from which the design inherits it.
+     *
+     * @param hook the method as the hooks' interface declares it
+     */
     static CallSourceLocation ofHook(Class<?> design, Method hook) {
         try {
             Class<?> owner =
                     design.getMethod(hook.getName(), hook.getParameterTypes()).getDeclaringClass();
             if (owner == hook.getDeclaringClass()) {
+                // The design only has the interface's default method.
                 return NOT_IMPLEMENTED;
             }
             return isUserClass(owner, design)
@@ -48,7 +59,7 @@ record CallSourceLocation(String text, boolean byUser) {
         }
     }
 
-    /** The bytecode of a class. It has no methods if its loader does not give its file. */
+    /** Parses the class file of a class. If the file cannot be found, the result is a node without methods. */
     static ClassNode readBytecode(Class<?> owner) {
         ClassNode type = new ClassNode();
         try (InputStream in = owner.getResourceAsStream("/" + Type.getInternalName(owner) + ".class")) {
@@ -61,6 +72,7 @@ record CallSourceLocation(String text, boolean byUser) {
         return type;
     }
 
+    /** The file and first line of the hook in {@code owner}, or only the class's name if the line is unknown. */
     private static String firstLine(Class<?> owner, Method hook) {
         ClassNode type = readBytecode(owner);
         for (MethodNode method : type.methods) {
@@ -76,8 +88,8 @@ record CallSourceLocation(String text, boolean byUser) {
     }
 
     /**
-     * The line from which the running hook calls a service: the innermost stack frame in the user's code, or simply the
-     * innermost frame if the whole hook is inherited.
+     * The line from which the running hook calls a service. That is the innermost stack frame in the user's code. An
+     * inherited hook may have no such frame, and then the hook's innermost frame is used.
      */
     static CallSourceLocation ofCaller(Class<?> design) {
         List<StackWalker.StackFrame> frames = STACK.walk(CallSourceLocation::framesOfRunningHook);
@@ -90,8 +102,16 @@ record CallSourceLocation(String text, boolean byUser) {
     }
 
     /**
-     * From the top, the stack has the service's recording proxy, the hook's own frames, and the hook's recording proxy.
-     * Returns the middle part, without the JDK's frames, which are in named modules.
+     * Returns the stack frames of the running hook, innermost first. Both hooks and services are called through proxies
+     * that record the calls. So during a service call, the stack has three parts at its top:
+     *
+     * <ol>
+     *   <li>the frames that record the service call, which are skipped;
+     *   <li>the hook's own frames, which are returned;
+     *   <li>the frames that record the hook call, at which the search stops.
+     * </ol>
+     *
+     * <p>Frames of the JDK are left out too. They are recognised by being in a named module.
      */
     private static List<StackWalker.StackFrame> framesOfRunningHook(Stream<StackWalker.StackFrame> stack) {
         return stack.dropWhile(frame -> isRecorder(frame.getClassName()))
@@ -110,11 +130,12 @@ record CallSourceLocation(String text, boolean byUser) {
         return className.startsWith(CallSourceLocation.class.getPackageName()) || className.startsWith("jdk.proxy");
     }
 
+    /** Whether the user has written the class: it is the design's class, or one of the design's helper classes. */
     static boolean isUserClass(Class<?> type, Class<?> design) {
         return type == design || CodeOrigin.isInDesign(type);
     }
 
-    /** A place as text, such as {@code Pool.java:17}. A class file may lack the file's name or the line. */
+    /** Formats a location such as {@code Pool.java:17}. A class file may lack the file's name or the line. */
     static String formatLine(Class<?> type, @Nullable String file, int line) {
         return (file == null ? type.getSimpleName() : file) + (line > 0 ? ":" + line : "");
     }

@@ -20,12 +20,13 @@ import org.objectweb.asm.tree.MethodNode;
 import org.objectweb.asm.tree.VarInsnNode;
 
 /**
- * Finds the source line at which a hook (a method of the design under test) has changed one of the design's fields, for
- * the report of a failure.
+ * Finds the source line that has changed a field of a design (the user's implementation under test), for the report of
+ * a failure.
  *
- * <p>The {@link HookRecorder} sees only the values before and after a hook. So this class searches the bytecode of the
- * hook, and of the user's methods that it calls, for lines that may write the field. The search is a heuristic, and
- * gives an answer only if exactly one line fits.
+ * <p>The change happens in a hook, which is a method of the design that the kernel calls. The {@link HookRecorder} sees
+ * only the field's values before and after the hook. So this class searches the bytecode for lines that may write the
+ * field. It searches the hook, and the user's methods that the hook calls. The search is a heuristic, and gives an
+ * answer only if exactly one line fits.
  */
 public final class FieldWriteFinder {
     /** The names of library methods that add to or update a collection, an array or a counter. */
@@ -47,9 +48,13 @@ public final class FieldWriteFinder {
         /** The file and line. */
         final String place;
 
-        /** The types of the arrays and library objects that the line has loaded from the changed field. */
+        /**
+         * The types of the containers (arrays and library objects) that the line has read from the changed field. If
+         * the line then calls a method with a parameter of such a type, it may be passing the container.
+         */
         final Set<Type> loadedContainerTypes = new HashSet<>();
 
+        /** Whether the line has accessed the changed field. */
         boolean hasLoadedField;
 
         ScannedLine(String place) {
@@ -62,13 +67,21 @@ public final class FieldWriteFinder {
 
     private final Class<?> design;
 
-    /** The field names in the path of the change: {@code saved} and {@code tags} for {@code saved[3].tags}. */
+    /**
+     * The field names in the path of the changed value: {@code saved} and {@code tags} for {@code saved[3].tags}. An
+     * access to any of these fields counts as an access to the changed field.
+     */
     private final Set<String> fieldNames;
 
+    /** The methods that were already scanned, each as its class's name, a dot and its own name. */
     private final Set<String> scannedMethods = new HashSet<>();
+
     private final Set<Write> writes = new LinkedHashSet<>();
 
-    /** Whether the field is copied to a variable or passed to a helper, through which any line may write it. */
+    /**
+     * Whether the code copies the field's array or collection to a local variable, or passes it to another method. Any
+     * line could then change it without naming the field, so the search gives no answer.
+     */
     private boolean hasAlias;
 
     private FieldWriteFinder(Class<?> design, Set<String> fieldNames) {
@@ -77,9 +90,10 @@ public final class FieldWriteFinder {
     }
 
     /**
-     * Reads the bytecode of a hook, and of the user's methods that it calls.
+     * Finds the line at which a hook has changed a field.
      *
-     * @param change as in {@link TracedCall#changes}
+     * @param hook the name of the hook's method
+     * @param change one of the {@link TracedCall#changes} that were recorded for the hook
      * @return the file and line, or null unless exactly one line can have made the change
      */
     public static @Nullable String lineOf(Class<?> design, String hook, FieldChange change) {
@@ -89,7 +103,10 @@ public final class FieldWriteFinder {
         return search.hasAlias ? null : search.onlyLineThatFits(change.isRemoval());
     }
 
-    /** The place of the only write that fits the kind of change; null if there are several, or none. */
+    /**
+     * The file and line of the only write that fits the change; null if several writes fit, or none. If the change has
+     * removed a value, a line that removes fits. Otherwise, a line that stores or adds fits.
+     */
     private @Nullable String onlyLineThatFits(boolean isRemoval) {
         if (isRemoval && writes.size() == 1) {
             // Even a line that stores can remove a value, since it may store null.
@@ -100,7 +117,10 @@ public final class FieldWriteFinder {
         return fitting.size() == 1 ? fitting.get(0).place() : null;
     }
 
-    /** Scans the methods of this name in a class and its superclasses, as far as they are the user's. */
+    /**
+     * Scans the methods with this name, and their lambdas, in a class and its superclasses. Stops at the first class
+     * that is not the user's.
+     */
     private void scanMethodsNamed(Class<?> start, String name) {
         for (Class<?> type = start;
                 type != null && CallSourceLocation.isUserClass(type, design);
@@ -135,6 +155,7 @@ public final class FieldWriteFinder {
         }
     }
 
+    /** Notes an assignment to the changed field, or a read of the container that the field holds. */
     private void scanFieldAccess(FieldInsnNode field, ScannedLine line) {
         line.hasLoadedField = true;
         if (field.getOpcode() == Opcodes.PUTFIELD) {
@@ -158,8 +179,9 @@ public final class FieldWriteFinder {
             boolean mayPassField =
                     Stream.of(Type.getArgumentTypes(call.desc)).anyMatch(line.loadedContainerTypes::contains);
             hasAlias |= mayPassField;
-            // The design may override a method of its superclass, so such a search starts at the design.
-            scanMethodsNamed(userClass.isAssignableFrom(design) ? design : userClass, call.name);
+            // If the callee is in a supertype of the design, the design may override it. So start at the design then.
+            Class<?> start = userClass.isAssignableFrom(design) ? design : userClass;
+            scanMethodsNamed(start, call.name);
             return;
         }
         boolean removes = REMOVING_METHODS.matcher(call.name).matches();
@@ -174,9 +196,9 @@ public final class FieldWriteFinder {
     }
 
     /**
-     * Whether the field holds an array or a library's object, which can be changed through an alias without naming any
-     * field. An object of one of the user's classes cannot be changed that way, since each write to it names one of its
-     * fields.
+     * Whether the field holds a container: an array, or an object of a library class such as {@code HashMap}. Aliases
+     * matter only for containers. After {@code int[] copy = tags}, the write {@code copy[0] = 1} names no field, and
+     * the search would miss it. By contrast, a write to an object of the user's class always names one of its fields.
      */
     private boolean isContainer(FieldInsnNode field) {
         Type type = Type.getType(field.desc);

@@ -38,17 +38,22 @@ import java.util.stream.Stream;
  * <p>There are three kinds of call:
  *
  * <ul>
- *   <li>A hook is a method of the design that the kernel calls during a step, which is one atomic kernel operation.
- *   <li>A service is a method of the kernel that a hook calls, through the <em>environment</em>. That is the object
- *       that the kernel passes to the design's {@code attach} method at boot. Services are recorded as children of
- *       their hook.
- *   <li>A query is a hook that the checker calls outside the step, to read the design's state.
+ *   <li>A <em>hook</em> is a method of the design that the kernel calls during a step. A step is one atomic kernel
+ *       operation.
+ *   <li>A <em>service</em> is a method of the kernel that a hook calls. The services are methods of an object called
+ *       the <em>environment</em>, which the kernel passes to the design's {@code attach} method at boot. Services are
+ *       recorded as children of their hook.
+ *   <li>A <em>query</em> is a hook that pagetwin calls outside the step, to read and check the design's state.
  * </ul>
  *
  * <p>{@link #wrap} puts one dynamic proxy in front of the design, and another in front of its environment. Each proxy
  * sees a call as an {@link Invocation}, passes it on, and records it.
  *
- * <p>For each step, the checker calls {@link #start}, {@link #stepBegins}, {@link #stepEnds} and {@link #stop}.
+ * <p>For each step, pagetwin calls {@link #start} and {@link #stepBegins}, runs the step, and calls {@link #stepEnds}.
+ * Then it makes its queries, and calls {@link #stop} to get the recorded calls.
+ *
+ * <p>Hooks can nest. To test races, a service that accesses the page table may simulate a second CPU. That CPU may call
+ * hooks of its own, while the first CPU's hook is still waiting for the service to return.
  */
 public final class HookRecorder implements CallTracer {
     /** The most service calls that are recorded for one hook. A hook in an endless loop may make a million. */
@@ -57,7 +62,7 @@ public final class HookRecorder implements CallTracer {
     /** The index of the argument {@code expected} of {@link PageTableEnv#compareAndExchange}. */
     private static final int EXPECTED_PTE = 2;
 
-    /** The names of the hooks that are recorded as queries. */
+    /** The hooks that are recorded as queries. {@code get} reads a PTE, and the other two read saved tags. */
     private static final Set<String> QUERY_HOOKS = Set.of("get", "expectedTags", "expectedFileTags");
 
     /** The hooks and services that only return constants, and are not recorded. */
@@ -66,11 +71,15 @@ public final class HookRecorder implements CallTracer {
     /** Formats a call, and lists the objects that the call concerns (its operands). */
     private final CallFormatter formatter;
 
+    /** Boots a kernel whose calls go through this recorder. */
     private final Function<HookRecorder, Kernel> booter;
+
     /** Caches the source location at which the design implements each hook. */
     private final Map<Method, CallSourceLocation> hookPlaces = new HashMap<>();
+
     /** The hook calls of the current step. */
     private final List<TracedCall> hooks = new ArrayList<>();
+
     /** The queries since the step began, without repeats. */
     private final Set<TracedCall> queries = new LinkedHashSet<>();
 
@@ -81,21 +90,21 @@ public final class HookRecorder implements CallTracer {
     private int unrecordedServices;
 
     /**
-     * Gives the number of hardware events that the step has logged so far. Each call is stored with this number, so
-     * that a report can interleave the calls and the events.
+     * Gives the number of hardware events, such as TLB flushes, that the step has logged so far. Each call is stored
+     * with this number, so that a report can show the calls and the events in their true order.
      */
     private IntSupplier loggedEvents = () -> 0;
 
     /**
-     * How much to record. {@code CALLS} records only the calls. The higher levels add the fields that a hook has
-     * changed and the source line of each service call. {@code QUERIES} also records the queries.
+     * How much to record. {@code CALLS} records only the calls. {@code DETAILS} adds the fields that a hook has
+     * changed, and the source line of each service call. {@code QUERIES} adds the queries to that.
      */
     private Level level = Level.NOTHING;
 
     private boolean inStep;
     private boolean inHook;
 
-    /** Whether a page table service is running. During such a service, a simulated other CPU can call hooks too. */
+    /** Whether a page table service is running. Only such a service can let the second CPU call hooks. */
     private boolean inPageTableService;
 
     /**
@@ -147,7 +156,7 @@ public final class HookRecorder implements CallTracer {
     @Override
     public void hardwareMarks(MmId mm, Va va, boolean dirty) {
         if (level != Level.NOTHING) {
-            listForNextEvent().add(TracedCall.ofHardwareUpdate(mm, va, dirty));
+            currentCallList().add(TracedCall.ofHardwareUpdate(mm, va, dirty));
         }
     }
 
@@ -156,19 +165,19 @@ public final class HookRecorder implements CallTracer {
     public void lockIsBusy(Supplier<String> lock) {
         if (level != Level.NOTHING) {
             String name = lock.get();
-            listForNextEvent().add(TracedCall.ofOtherCpu("holds " + name, ObjectSymbols.in(name)));
+            currentCallList().add(TracedCall.ofOtherCpu("holds " + name, ObjectSymbols.in(name)));
         }
     }
 
-    /** The list for an event that happens now. During a hook, the event is shown among that hook's services. */
-    private List<TracedCall> listForNextEvent() {
+    /** Where to record what the MMU or another CPU does: among the running hook's services, or else among the hooks. */
+    private List<TracedCall> currentCallList() {
         return inHook ? services : hooks;
     }
 
     /**
      * Returns a proxy that records calls and passes them on to the design. The kernel must call this proxy.
      *
-     * @param attached gets the proxy of each environment that the design receives
+     * @param attached is called with the environment's proxy, each time that the kernel calls {@code attach}
      */
     public DesignHooks wrap(DesignHooks design, Consumer<Object> attached) {
         Class<?>[] hookInterfaces = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
@@ -239,9 +248,9 @@ public final class HookRecorder implements CallTracer {
     }
 
     /**
-     * Calls a hook that the design leaves to the interface's default. Some default methods, such as
-     * {@code getAndClearAll}, call other hooks. Only those other hooks are then recorded. A default method that calls
-     * no other hook is recorded as not implemented.
+     * Calls a hook that the design does not override, so that the interface's default method runs. Some default
+     * methods, such as {@code getAndClearAll}, call other hooks. Then those hooks are recorded, and the default method
+     * is not. A default method that calls no other hook is recorded as "not implemented".
      */
     private Invocation.Completion callDefault(Invocation call) {
         int hooksBefore = hooks.size();
@@ -266,8 +275,8 @@ public final class HookRecorder implements CallTracer {
         inPageTableService = false;
         inHook = calledByHook;
         services = servicesOfCaller;
-        // If the other CPU has run hooks, they were recorded before the current hook, which has not returned yet. Mark
-        // the point at which they really ran.
+        // A hook is added to the list only when it returns. So the other CPU's hooks are listed above the current hook,
+        // although they ran in the middle of it. Add a marker at the point where they really ran.
         if (hooks.size() > hooksBefore) {
             services.add(TracedCall.ofOtherCpu("here runs what is shown above this hook", Set.of()));
         }

@@ -20,8 +20,11 @@ import org.eclipse.collections.api.RichIterable;
 /**
  * Lists the objects to which one Java object refers directly. These are the edges that {@link ObjectGraph} follows.
  *
- * <p>A map or a collection refers only to its contents, so its spare capacity and internal nodes are not seen.
- * Reflection cannot read the fields of JDK classes, so there is a case for each common container of the JDK.
+ * <p>For a map or a collection, the contents are listed, and not the internal nodes or the spare capacity. For an
+ * ordinary object, the fields are listed. Reflection cannot read the fields of JDK classes, so {@link #forEach} has a
+ * case for each common container of the JDK.
+ *
+ * <p>A <em>user's class</em> is a part of the code under test, and not of a library, pagetwin or the JDK.
  */
 public final class DirectReferences {
     private DirectReferences() {}
@@ -40,8 +43,8 @@ public final class DirectReferences {
             // RichIterable and PrimitiveIterable are the collection types of the library Eclipse Collections.
             ((Iterable<?>) object).forEach(element -> visitor.accept("element", element));
         } else if (object instanceof PrimitiveIterable && EclipseTable.hasObjectKeys(object.getClass())) {
-            // This is a map from objects to primitives. Visit its entries and not its fields, since the table's arrays
-            // also hold markers for removed keys.
+            // This is a map from objects to primitives, such as ObjectIntHashMap. Visit its entries and not its fields,
+            // since its internal arrays also hold markers for removed keys.
             for (TableEntry entry : TableEntry.entriesOf(object)) {
                 visitor.accept("key", entry.key());
                 visitor.accept("value", entry.value());
@@ -97,15 +100,16 @@ public final class DirectReferences {
     public static boolean mayHideReferences(Object object) {
         boolean isContainer = object instanceof Map || object instanceof Collection;
         if (!ReflectedClasses.isJdk(object.getClass())) {
-            // All fields of an ordinary class are listed. But a map or a collection is seen only through its
-            // elements, so the container's own fields may hide objects.
+            // For an ordinary class, forEach lists all fields. For a library's map or collection it lists only the
+            // contents. To be safe, assume that any container from outside the JDK has fields that are not listed.
             return isContainer;
         }
-        // The fields of a JDK class cannot be read. Only the following classes are known to hide nothing.
-        return !(isContainer
+        // The fields of a JDK class cannot be read, so only a few well-known classes are trusted.
+        boolean isKnownToHideNothing = isContainer
                 || object.getClass().isArray()
                 || object instanceof Number
                 || object instanceof String
-                || object instanceof BitSet);
+                || object instanceof BitSet;
+        return !isKnownToHideNothing;
     }
 }

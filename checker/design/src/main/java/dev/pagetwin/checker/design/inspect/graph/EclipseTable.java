@@ -12,19 +12,28 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.api.block.HashingStrategy;
 
 /**
- * Reads and rebuilds the hash tables of the Eclipse Collections library, for {@code ExactKryo}. One instance stands for
- * one class of table, such as {@code IntObjectHashMap}.
+ * Reads and rebuilds the hash tables (hash maps and hash sets) of the Eclipse Collections library. {@code ExactKryo}
+ * needs this to copy the state of the code under test. One instance stands for one class of table, such as
+ * {@code IntObjectHashMap}.
  *
- * <p>Such a table cannot be copied field by field. That would leave keys with identity hash codes in the wrong buckets,
- * and duplicate the sentinel objects that mark removed keys. So it is rebuilt from its entries. Bags, multimaps, bimaps
- * and immutable collections only wrap these tables, and need no special treatment.
+ * <p>A table is copied by adding its entries to an empty table. Copying it field by field would go wrong in two ways:
  *
- * <p>The tables of primitives share their methods' names but no interface, so the methods are called by reflection.
+ * <ul>
+ *   <li>A copied key may have a new identity hash code, and would then be in the wrong bucket.
+ *   <li>The table marks removed keys with a sentinel object, and would not recognise a copy of that sentinel.
+ * </ul>
+ *
+ * <p>The library's bags, multimaps, bimaps and immutable collections only wrap these tables, and need no special
+ * treatment.
+ *
+ * <p>The tables for primitive types have methods with the same names, such as {@code put}, but no common interface
+ * declares these methods. So this class calls them by reflection.
  */
 public final class EclipseTable {
     /**
-     * Matches the tables' class names, such as {@code UnifiedMap}, {@code IntHashSet} and
-     * {@code IntObjectHashMap}.
+     * Matches the full names of the tables' classes. After the package, a name has up to three parts: the kind of
+     * table, {@code Set} or {@code Map}, and an optional suffix. Examples are {@code UnifiedMap}, {@code IntHashSet},
+     * {@code IntObjectHashMap} and {@code UnifiedSetWithHashingStrategy}.
      */
     private static final Pattern NAMES = Pattern.compile(
             "org\\.eclipse\\.collections\\.impl\\.[a-z.]+"
@@ -63,7 +72,10 @@ public final class EclipseTable {
         return forClass(type) != null && type.getSimpleName().startsWith("Object");
     }
 
-    /** The entries of a table that is neither a {@code Map} nor a {@code Set}. */
+    /**
+     * Lists the entries of a table for primitive types, such as {@code IntHashSet}. Such a table implements neither
+     * {@code java.util.Map} nor {@code java.util.Set}. An element of a set becomes a key with the value null.
+     */
     List<TableEntry> primitiveEntries(Object table) {
         List<TableEntry> entries = new ArrayList<>();
         if (isMap) {
@@ -123,6 +135,7 @@ public final class EclipseTable {
         }
     }
 
+    /** Calls the method named {@code getter}, which has no parameters, on {@code owner}. */
     @SuppressWarnings("nullness") // only a key or value can be null, and TableEntry allows that
     private static Object callGetter(@Nullable Object owner, String getter) {
         try {

@@ -18,12 +18,12 @@ import java.util.function.BiConsumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Walks and counts the Java objects that are reachable from the fields of a design (the implementation under test). The
- * leak check uses this class to see whether a field keeps growing. The exhaustive search uses it to copy a design's
- * state.
+ * Walks and counts the Java objects that are reachable from the fields of a design (the implementation under test).
+ * pagetwin uses this class to find memory leaks, which show as a field that keeps growing. It also uses the class when
+ * it copies a design's state.
  *
- * <p>A walk follows the {@link DirectReferences} of each object. It stops at objects that are not part of the design's
- * state, such as the kernel's services.
+ * <p>A walk goes from each object to the objects that it refers to, as listed by {@link DirectReferences}. It stops at
+ * objects that are not part of the design's state, such as the interfaces through which the design calls the kernel.
  */
 public final class ObjectGraph {
     /**
@@ -45,13 +45,18 @@ public final class ObjectGraph {
         }
     }
 
-    /** An object that a walk has reached, with its path and the node through which it was reached. */
+    /**
+     * An object that a walk has reached.
+     *
+     * @param path the route to the object, as in {@link Place}
+     * @param parent the node at the previous position on that path; null at the start of the walk
+     */
     private record Node(
             Object object, String path, @Nullable Node parent) {}
 
     private ObjectGraph() {}
 
-    /** Visits every reference below a field of the design. */
+    /** Gives the visitor every object that is reachable from a field of the design, with the object's place. */
     public static void walk(Object design, Field field, BiConsumer<Place, Object> visitor) {
         walkFrom(
                 ReflectedClasses.read(field, design),
@@ -60,17 +65,17 @@ public final class ObjectGraph {
     }
 
     /**
-     * Counts the objects at each place below a field of the design.
+     * Counts, for each place, the objects that are reachable from a field of the design.
      *
-     * <p>A design may fill the unused cells of an array or list with a placeholder. Only the cells in use should count.
-     * So an element that occurs several times counts once, and an empty {@code Optional} or array does not count at
-     * all.
+     * <p>A design may fill the unused cells of an array or list with a placeholder, and those cells should not count.
+     * A placeholder is typically one shared object, so an object that is in several cells counts only once. A cell with
+     * an empty {@code Optional} or an empty array does not count at all.
      */
     public static Map<Place, Integer> count(Object design, Field field) {
         Map<Place, Integer> counts = new HashMap<>();
         Map<Place, Set<Object>> seenElements = new HashMap<>();
         walk(design, field, (place, object) -> {
-            // Numbers are exempt, since equal boxed numbers are often the same object by chance.
+            // A repeated number is no sign of a placeholder, since Java shares the boxes of small numbers.
             boolean mayBePlaceholder = place.path().endsWith(".element") && !(object instanceof Number);
             if (mayBePlaceholder) {
                 if (isEmptyPlaceholder(object)) {
@@ -89,8 +94,9 @@ public final class ObjectGraph {
     }
 
     /**
-     * Walks breadth first. The visitor gets the path and the target of every reference, so it may see an object several
-     * times, but the walk enters each object only once.
+     * Walks breadth first from {@code start}, and gives the visitor each object with its path. If several references
+     * lead to an object, the visitor sees the object several times. But the object's own references are followed only
+     * once.
      */
     static void walkFrom(@Nullable Object start, @Nullable Object design, BiConsumer<String, Object> visitor) {
         Set<Object> seen = identitySet();
@@ -104,7 +110,7 @@ public final class ObjectGraph {
                 continue;
             }
             visitor.accept(node.path(), node.object());
-            // A number refers to no other object, so there is no need to enter it.
+            // A number refers to no other object.
             if (!(node.object() instanceof Number) && seen.add(node.object())) {
                 DirectReferences.forEach(node.object(), (label, child) -> {
                     if (child != null) {
@@ -123,11 +129,11 @@ public final class ObjectGraph {
      */
     private static Node childNode(Node parent, String label, Object child) {
         for (Node ancestor = parent; ancestor != null; ancestor = ancestor.parent()) {
-            // Nested arrays and collections, such as a list of lists, are not nodes of a linked structure.
-            boolean repeatsAncestor = ancestor.object().getClass() == child.getClass()
+            // Only objects with fields are links. Nested arrays and collections, such as a list of lists, are not.
+            boolean isAnotherLink = ancestor.object().getClass() == child.getClass()
                     && !ReflectedClasses.fields(child.getClass()).isEmpty()
                     && !(child instanceof Iterable);
-            if (repeatsAncestor) {
+            if (isAnotherLink) {
                 return new Node(child, ancestor.path(), ancestor.parent());
             }
         }
@@ -135,8 +141,8 @@ public final class ObjectGraph {
     }
 
     /**
-     * Whether a walk must stop at this object: it is the design itself, is one of the kernel's services (an {@code Env}
-     * interface or the machine's {@code Geometry}), or is a logger.
+     * Whether a walk must stop at this object. A walk stops at the design itself, at the interfaces through which the
+     * design calls the kernel (whose names end in {@code Env}), at the machine's {@code Geometry}, and at loggers.
      */
     public static boolean isOutsideDesignState(Object object, @Nullable Object design) {
         return object == design

@@ -12,8 +12,9 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Hashes Java objects by their values. The hashes show whether a design's field has changed, and give the keys of a
- * hash table a fixed order.
+ * Hashes Java objects by their contents. The objects belong to a design, which is the implementation under test.
+ * pagetwin uses the hashes to see whether a field of the design has changed. It also sorts the keys of a design's hash
+ * table by them, to get an order that is the same in every run.
  */
 public final class ObjectHash {
     private static final int HASH_MULTIPLIER = 1_000_003;
@@ -21,8 +22,8 @@ public final class ObjectHash {
     private ObjectHash() {}
 
     /**
-     * A hash of an object and all that it refers to, without following references back to the design. The hash does not
-     * use identity hash codes, so it is the same in every run.
+     * A hash of {@code start} and of all objects that are reachable from it. A reference to {@code design} is not
+     * followed. The hash does not use identity hash codes, so it is the same in every run.
      */
     public static long deep(@Nullable Object start, @Nullable Object design) {
         // An array of one element, since the lambda cannot assign a local variable.
@@ -35,7 +36,7 @@ public final class ObjectHash {
 
     /**
      * A hash of the value of a number, a string, an array of primitives or a similar JDK object. Any other object gives
-     * 0, since its state lies in its children.
+     * 0, since its state lies in the objects that it refers to. {@link #deep} hashes those objects too.
      */
     public static int shallow(Object object) {
         if (object.getClass().isArray() && !(object instanceof Object[])) {

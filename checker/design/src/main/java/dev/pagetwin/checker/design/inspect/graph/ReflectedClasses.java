@@ -14,7 +14,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Lists and reads the fields of classes by reflection, and tells whether a class is the JDK's or a library's. */
+/**
+ * Lists and reads the fields of classes by reflection. Also tells where a class comes from: the JDK, a third-party
+ * library, or the user's design (the implementation under test).
+ */
 public final class ReflectedClasses {
     /** Caches the result of {@link #fields}. Each class's fields are sorted by name, so that their order is fixed. */
     private static final ClassValue<List<Field>> FIELDS = new ClassValue<>() {
@@ -32,21 +35,22 @@ public final class ReflectedClasses {
     };
 
     /**
-     * The JDK's superclasses that have no state to copy. Third-party libraries build their collections on these
-     * classes. {@code AbstractMap} only caches views, which it creates again when needed.
+     * The JDK classes from which a subclass inherits no state. Third-party libraries build their collections on these
+     * classes. {@code AbstractMap} does have fields, but they only cache views such as {@code keySet()}.
      */
     private static final Set<Class<?>> STATELESS_BASES =
             Set.of(Object.class, AbstractCollection.class, AbstractSet.class, AbstractQueue.class, AbstractMap.class);
 
     private ReflectedClasses() {}
 
-    /** The instance fields of a class and its superclasses, without the superclasses from the JDK. */
+    /** The instance fields of a class, including inherited fields. Fields that a JDK class declares are left out. */
     public static List<Field> fields(Class<?> type) {
         return FIELDS.get(type);
     }
 
     /**
-     * The static fields that the author of a class wrote. The synthetic fields of tools are left out.
+     * The static fields that a class declares in its source, without the synthetic fields that the compiler or a
+     * coverage tool has added. Empty for a JDK class.
      */
     public static List<Field> staticFields(Class<?> type) {
         if (ReflectedClasses.isJdk(type)) {
