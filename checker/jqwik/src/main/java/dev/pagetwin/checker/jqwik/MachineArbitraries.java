@@ -20,13 +20,17 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.Tuple.Tuple2;
 
 /**
- * Draws the simulated machine on which a chain, a random sequence of actions, runs. {@link TestSetup} first draws a
- * <em>preset</em>, which is a named machine size with a set of operations. It then draws either an ordinary or a wide
- * variant of that preset. An {@link Arbitrary} is jqwik's generator of random values, and a <em>design</em> is the
- * implementation under test.
+ * Generates the simulated machines on which jqwik's random tests run. Each generator is a jqwik {@link Arbitrary}. A
+ * {@code Design} parameter is the implementation under test. {@link TestSetup} chooses a machine in two draws:
  *
- * <p>A <em>wide</em> machine is enlarged, so that {@link RangeActions} have room for ranges of pages. Single steps
- * still use only the preset's own few addresses and frames, or else they would seldom touch the same page.
+ * <ol>
+ *   <li>{@link #presets} draws a <em>preset</em>, which is a named machine size with a set of operations.
+ *   <li>{@link #variants} or {@link #wideVariants} then draws a variant of that preset.
+ * </ol>
+ *
+ * <p>A <em>wide</em> variant has more addresses, frames and swap slots, to make room for calls on whole ranges of pages
+ * ({@link RangeActions}). The test's other actions still use only the preset's original few addresses and frames, so
+ * that they often touch the same page.
  */
 final class MachineArbitraries {
     /** The base weight of a preset. See {@link #presets}. */
@@ -41,8 +45,9 @@ final class MachineArbitraries {
     private static final int DATA_VALUES = 16;
 
     /**
-     * The tag granules of a page on a wide machine, as pairs of weight and count. An odd count leaves half a byte of
-     * tags unused. A real page has 256, which is enough for a compressed encoding.
+     * The number of granules (the tagged units) in a page of a wide machine. Each pair is (weight, granules). The odd
+     * numbers test a half-used byte, since a byte holds two tags. 256 is the number in a real page, and is large enough
+     * to test designs that compress tags.
      */
     private static final Arbitrary<Integer> GRANULES =
             Arbitraries.frequency(Tuple.of(2, 1), Tuple.of(2, 3), Tuple.of(3, 4), Tuple.of(1, 32), Tuple.of(1, 256));
@@ -82,8 +87,8 @@ final class MachineArbitraries {
     }
 
     /**
-     * Draws a variant of a preset. Variants differ in the number of granules (the tagged units of a page) and of tag
-     * values. If the CPU model matters to the variant and is not prescribed, one of the design's CPU models is drawn.
+     * Draws a variant of a preset. Variants differ in the number of granules and of tag values. If a variant has
+     * contpte and names no CPU model, one of the design's CPU models is drawn too.
      */
     static Arbitrary<Preset> variants(Preset preset, Design design) {
         return Combinators.combine(
@@ -91,23 +96,30 @@ final class MachineArbitraries {
                 .as((variant, cpu) -> variant.runsOnAnyCpu() ? variant.on(cpu) : variant);
     }
 
-    /** Whether the preset has no tag storage regions. With such regions, the implementation runs no fast loop. */
+    /**
+     * Whether the preset may get a wide variant. A wide machine tests the implementation's optimised loops over ranges.
+     * Those loops are not used if the machine has regions of tag storage that it lends out as ordinary RAM.
+     */
     static boolean canWiden(Preset preset) {
         return preset.bounds().regions().isEmpty();
     }
 
-    /** The preset on a wide machine, with any size of page and any kind of swap that the design has. */
+    /** Draws a wide variant of a preset, with a random number of granules and a random kernel configuration. */
     static Arbitrary<Preset> wideVariants(Preset preset, Design design) {
         return Combinators.combine(GRANULES, profiles(design))
                 .as((granules, profile) -> preset.withBounds(widened(preset.bounds(), granules, profile)));
     }
 
+    /** Draws a kernel configuration. {@code design.profile} replaces it by the closest that the design supports. */
     private static Arbitrary<Profile> profiles(Design design) {
-        Arbitrary<SaveAt> saves = Arbitraries.frequency(Tuple.of(3, SaveAt.WRITEBACK), Tuple.of(1, SaveAt.UNMAP));
-        Arbitrary<Boolean> slotCaches = Arbitraries.of(true, false);
+        Arbitrary<SaveAt> whenTagsAreSaved =
+                Arbitraries.frequency(Tuple.of(3, SaveAt.WRITEBACK), Tuple.of(1, SaveAt.UNMAP));
+        Arbitrary<Boolean> hasSwapSlotCache = Arbitraries.of(true, false);
+        // "Scrub" means that every zeroed page also gets zero tags, as on SPARC.
         Arbitrary<Boolean> scrubs = Arbitraries.frequency(Tuple.of(7, false), Tuple.of(1, true));
+        Arbitrary<Device> swapDevices = Arbitraries.of(Device.class);
         return Combinators.combine(
-                        saves, slotCaches, Arbitraries.of(Device.class), scrubs, Arbitraries.of(design.cpus()))
+                        whenTagsAreSaved, hasSwapSlotCache, swapDevices, scrubs, Arbitraries.of(design.cpus()))
                 .as((save, slotCache, device, scrub, cpu) ->
                         design.profile(new Profile(save, slotCache, device, scrub, Claim.ON_DEMAND, cpu)));
     }

@@ -30,21 +30,21 @@ import net.jqwik.api.state.Transformer;
  * The actions from which jqwik builds a chain, which is a random sequence of actions for one test. They run on a
  * {@link Twin}: the specification and the implementation, stepped together.
  *
- * <p>An action looks at the specification's state, lets jqwik draw what to do in that state, and returns a transformer,
- * which is jqwik's name for the code that does it. The transformer follows a {@link Goal}: a function that gives the
- * next step for a state, or null when it is done. A kernel call such as "swap out" takes several steps. An action may
- * stop before the last step, so that later actions race with the unfinished call.
+ * <p>A <em>step</em> is one atomic operation of the kernel. A <em>call</em>, such as "swap out", takes several steps.
+ * An action may stop before the last step of a call, so that later actions race with the unfinished call.
  *
- * <p>jqwik shrinks a chain by removing actions. So each action must be able to run in any state: a step that is no
- * longer possible is rejected by the specification and by the implementation. The arguments of an action are not
- * shrunk, since jqwik would then draw all later actions anew.
+ * <p>Most actions below work in the same way. {@code drawOrSkip} lets jqwik draw a choice that fits the specification's
+ * state, {@code twin.machine()}, and skips the action if no choice fits. {@code transformers.following} then builds the
+ * code that runs the action, which jqwik calls a transformer. That code takes the steps of a {@link Goal}: a function
+ * that gives the next step for a state, or null when it is done.
+ *
+ * <p>jqwik shrinks a failing chain by removing actions, so each action must be able to run in any state. If a step is
+ * then no longer possible, the specification and the implementation just reject it.
  */
 final class MmActions {
     private static final int MAX_ACTIONS = 80;
 
-    /**
-     * The name of the action that runs {@link #cleanUp}. It may be drawn like other actions, and also ends every chain.
-     */
+    /** The name of the action that runs {@link #cleanUp}. Every chain also ends with this action. */
     static final String CLEANUP = "read back and free all pages";
 
     private final Bounds bounds;
@@ -59,7 +59,7 @@ final class MmActions {
     /**
      * @param preset the size of the machine, and the operations that are enabled
      * @param arbitraries draws single steps. It may use only a part of the preset's machine
-     * @param allowed the user's restriction, which holds for each step of an action
+     * @param allowed the steps that the user allows. No action takes any other step
      * @param maxSteps the limit on a chain's steps. Once it is reached, further actions do nothing
      */
     MmActions(Preset preset, MmArbitraries arbitraries, Predicate<Op> allowed, int maxSteps) {
@@ -79,7 +79,7 @@ final class MmActions {
                 .withAction(30, singleStep())
                 .withAction(16, wholeCall())
                 .withAction(24, racingCall())
-                // Try steps that the state forbids or that must wait, and then only steps that must wait for a task.
+                // Both actions try a rejected step. The second tries only steps that must wait for another task.
                 .withAction(6, rejectedStep(RejectionRanks.FORBIDDEN))
                 .withAction(8, rejectedStep(RejectionRanks.CONTENDED))
                 .withAction(10, storeTag())
@@ -109,8 +109,8 @@ final class MmActions {
     // ---- Any operation
 
     /**
-     * Takes one enabled step, that is, a step whose precondition holds. Its call stays unfinished, so the next actions
-     * race with that call.
+     * Takes one enabled step, that is, a step whose precondition holds. If the step begins a call, the call stays
+     * unfinished, and the next actions race with it.
      */
     private Action.Dependent<Twin> singleStep() {
         return twin -> drawOrSkip(
@@ -125,20 +125,20 @@ final class MmActions {
                 op -> transformers.following(OpText.brief(op), () -> wholeCallFrom(op)));
     }
 
-    /**
-     * Takes a whole call while another CPU uses a PTE in the middle of each step. The drawn value pairs the call's
-     * first step with that race.
-     */
+    /** Makes a whole call, while another CPU uses a PTE in the middle of each step. */
     private Action.Dependent<Twin> racingCall() {
         return twin -> drawOrSkip(arbitraries.racedOps(twin.machine()), this::wholeCallWithRace);
     }
 
-    /** Takes a whole call while another CPU holds a lock of the design, so that the design's trylock fails. */
+    /** Makes a whole call while another CPU holds a lock, so that a trylock in the implementation fails. */
     Action.Dependent<Twin> callWithBusyLock() {
         return twin -> drawOrSkip(arbitraries.opsWithBusyLock(twin.machine()), this::wholeCallWithRace);
     }
 
-    /** Takes the whole call that begins with the step in {@code raced}, and repeats its race in the later steps. */
+    /**
+     * Makes a whole call with a race. {@code raced} holds the call's first step, and what the other CPU does during
+     * that step. The other CPU does the same during each later step.
+     */
     private Transformer<Twin> wholeCallWithRace(Raced raced) {
         return transformers.following(OpText.brief(raced), () -> {
             Op firstStep = raced.alone();
@@ -149,12 +149,12 @@ final class MmActions {
     /**
      * Tries a step that the specification rejects. The implementation must reject it too.
      *
-     * @param minInterest leaves out steps that are rejected for a duller reason. {@link RejectionRanks#rank} ranks a
-     *     missing object lowest, then an object that forbids the step, and contention with another task highest
+     * @param minRank the lowest {@link RejectionRanks#rank} to try. The rank rises with the reason for the rejection:
+     *     an object is missing, the object's state forbids the step, or the step must wait for another task
      */
-    private Action.Dependent<Twin> rejectedStep(int minInterest) {
+    private Action.Dependent<Twin> rejectedStep(int minRank) {
         return twin -> drawOrSkip(
-                arbitraries.rejectedOps(twin.machine(), minInterest),
+                arbitraries.rejectedOps(twin.machine(), minRank),
                 op -> transformers.following("try " + OpText.brief(op), () -> justStep(op)));
     }
 
@@ -230,9 +230,9 @@ final class MmActions {
     }
 
     /**
-     * When jqwik removes an action that has changed the state, it draws all later actions anew, which seldom keeps the
-     * failure. Our actions can run in any state, so this detector reports no change. jqwik still runs each shorter
-     * chain before it accepts it.
+     * Makes jqwik keep the later actions when it removes an action from a failing chain. If the removed action has
+     * changed the state, jqwik normally draws all later actions anew, and the failure is usually lost. So this detector
+     * always reports that nothing has changed. That is safe, because our actions can run in any state.
      */
     private static final class KeepLaterActions implements ChangeDetector<Twin> {
         @Override

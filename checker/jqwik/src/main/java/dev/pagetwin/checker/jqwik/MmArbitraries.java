@@ -34,17 +34,15 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.Tuple.Tuple2;
 
 /**
- * The random generators, which jqwik calls arbitraries, behind {@link MmActions}. They draw operations and addresses
- * that fit the specification's current state, the {@code Machine m}. A method returns an empty {@code Optional} if the
- * state offers nothing to draw.
+ * Generates the random operations and addresses for the test actions in {@link MmActions}. Each generator is a jqwik
+ * {@link Arbitrary}, and draws only values that fit the specification's current state, the {@code Machine m}. A method
+ * returns an empty {@code Optional} if no value fits.
  *
- * <p>An <em>operation</em> is one kernel step with all its arguments, and its <em>kind</em> is the step without the
- * arguments. An operation's <em>guard</em> returns the reason why the operation is rejected in a state, or null. If it
- * returns null, the operation is <em>enabled</em>. A <em>preset</em> is a named machine size with a set of operations.
+ * <p>An <em>operation</em> is one atomic action of the kernel with all its arguments, such as "write back page 3". Its
+ * <em>kind</em> is "write back". An operation is <em>enabled</em> if its precondition holds.
  *
- * <p>Where one draw depends on another, the usual tool is {@link Arbitrary#flatMap}. This class avoids it, since it
- * works only in jqwik's own threads. A chain of actions must also run in the thread that watches for hangs, and outside
- * a property.
+ * <p>This class avoids {@link Arbitrary#flatMap}, which works only in jqwik's own threads. These generators also run in
+ * other threads, such as the thread in which pagetwin watches a test for hangs.
  */
 final class MmArbitraries {
     /**
@@ -54,15 +52,15 @@ final class MmArbitraries {
     private static final int SUCCESSES_PER_FAILURE = 5;
 
     /**
-     * In a race, another CPU uses a PTE just before the step's nth access to that PTE. This is the largest n that is
-     * drawn, since few steps access a PTE more often.
+     * In a race, another CPU uses a PTE just before an operation accesses that PTE for the nth time. This is the
+     * largest n that is drawn, since few operations access a PTE more often.
      */
     private static final int MAX_PTE_ACCESSES = 4;
 
     /** Caches all operations of each preset, with one inner list for each kind. Listing them is slow. */
     private static final Map<Preset, List<List<Op>>> OPS_BY_PRESET = new ConcurrentHashMap<>();
 
-    /** Whether the preset lets another CPU use a PTE in the middle of a step. */
+    /** Whether the preset lets another CPU use a PTE in the middle of an operation. */
     private final boolean hasRaces;
 
     /**
@@ -74,6 +72,10 @@ final class MmArbitraries {
     /** A load or store, which may first have to fault its page in. */
     record Access(MmId mm, Va va, Op op) {}
 
+    /**
+     * @param preset the size of the machine, and the operations that it has
+     * @param allowed the operations that the user allows
+     */
     MmArbitraries(Preset preset, Predicate<Op> allowed) {
         hasRaces = preset.hasRaces();
         // The alphabet of a preset is all its operations, with one list for each kind.
@@ -97,8 +99,8 @@ final class MmArbitraries {
     }
 
     /**
-     * Draws an operation that meets the condition. It first draws a kind that has such an operation, and then an
-     * operation of that kind. So a kind is not more likely just because it has many possible arguments.
+     * Draws an operation that meets the condition. It first draws a group that has such an operation, and then an
+     * operation from that group. So a kind is not more likely just because it has many possible arguments.
      */
     private Optional<Arbitrary<Op>> opsMatching(Predicate<Op> condition) {
         // get2() is the list of operations in a (weight, operations) pair.
@@ -118,13 +120,16 @@ final class MmArbitraries {
         }));
     }
 
+    /** Draws an enabled operation. {@code op.guard(m)} is null for those, and is otherwise the reason for rejection. */
     Optional<Arbitrary<Op>> enabledOps(Machine m) {
         return opsMatching(op -> op.guard(m) == null);
     }
 
     /**
-     * Draws an operation that the specification rejects. {@link RejectionRanks#rank} ranks the rejections by
-     * how much they are worth testing, and the operation's reason must rank at least {@code minInterest}.
+     * Draws an operation that the specification rejects. {@link RejectionRanks#rank} rates how much a rejection is
+     * worth testing: a missing process rates low, and a lock that another task holds rates high.
+     *
+     * @param minInterest the lowest rank to draw
      */
     Optional<Arbitrary<Op>> rejectedOps(Machine m, int minInterest) {
         return opsMatching(op -> RejectionRanks.rank(op.guard(m)) >= minInterest);
@@ -137,8 +142,8 @@ final class MmArbitraries {
         if (mappedAddresses.isEmpty()) {
             return Optional.empty();
         }
-        // In three of four cases, the race comes just before the step writes the PTE. That finds the most bugs, since
-        // it makes every earlier read of the PTE stale.
+        // In three of four cases, the race comes just before the operation writes the PTE, and otherwise before a read.
+        // A race before a write finds the most bugs, since it makes every earlier read of the PTE stale.
         Arbitrary<Boolean> beforeWrite = Arbitraries.frequency(Tuple.of(3, true), Tuple.of(1, false));
         Arbitrary<PteRace> races = Combinators.combine(
                         mappedAddresses.get(), beforeWrite, uniformBetween(1, MAX_PTE_ACCESSES))
@@ -148,12 +153,13 @@ final class MmArbitraries {
     }
 
     /**
-     * Draws an enabled operation in which the design's first or second trylock fails, as if another CPU held the lock.
+     * Draws an enabled operation in which the implementation's first or second trylock fails, as if another CPU held
+     * the lock.
      */
     Optional<Arbitrary<Raced>> opsWithBusyLock(Machine m) {
         return enabledOps(m)
                 .map(ops -> Combinators.combine(ops, Arbitraries.of(1, 2))
-                        .as((op, number) -> new Raced(op, new LockRace(number))));
+                        .as((op, failingTrylock) -> new Raced(op, new LockRace(failingTrylock))));
     }
 
     /**
@@ -184,8 +190,9 @@ final class MmArbitraries {
     }
 
     private static Access tagStore(Address at, int granule, int tag, boolean isHeap) {
-        // Stg, named after arm64's instruction, stores the tag of one granule. TagHeap divides the page into objects
-        // and tags each object. There, the drawn granule only serves to choose the number of objects, at least two.
+        // Stg, named after arm64's instruction, stores the tag of one granule (the tagged unit of a page).
+        // TagHeap divides the page into objects, and tags each object. It needs no granule, so the drawn granule is
+        // reused to choose the number of objects, which must be at least two.
         Op store = isHeap && granule > 0
                 ? new TagHeap(at.mm(), at.va(), /* objects= */ granule + 1, tag)
                 : new Stg(at.mm(), at.va(), granule, tag);
@@ -205,7 +212,10 @@ final class MmArbitraries {
                 .map(addresses -> addresses.map(at -> access(at, new Load(at.mm(), at.va()))));
     }
 
-    /** Draws which of the first four allocations for saved tags fails, and whether all later allocations fail too. */
+    /**
+     * Draws a failure to allocate memory for saved tags: which allocation fails (the first to the fourth), and whether
+     * all later allocations fail too.
+     */
     static Arbitrary<Op.Alloc> failingAllocations() {
         return Combinators.combine(Arbitraries.of(1, 2, 3, 4), Arbitraries.of(true, false))
                 .as(Op.Alloc::new);

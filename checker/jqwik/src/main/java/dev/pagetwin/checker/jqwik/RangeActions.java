@@ -27,11 +27,13 @@ import net.jqwik.api.state.ActionChainArbitrary;
 import net.jqwik.api.state.Transformer;
 
 /**
- * The actions of a random jqwik test that make a whole kernel call, such as munmap, on a range of pages. They run on a
- * {@link Twin}: the specification and the implementation, stepped together. A {@code Machine m} is the specification's
- * current state. The specification takes such a {@link Bulk} call one PTE at a time, and the implementation runs its
- * fast loops, which handle many PTEs at once. Each method below returns an {@link Arbitrary}, which is jqwik's random
- * generator. {@code combine(a, b).as(f)} draws from {@code a} and {@code b}, and passes the values to {@code f}.
+ * The actions of a random jqwik test that make a whole kernel call, such as munmap, on a range of pages. They test the
+ * implementation's fast loops, which handle many PTEs at once. The specification makes the same {@link Bulk} call one
+ * PTE at a time, and a {@link Twin} compares the two.
+ *
+ * <p>Each method that is named after a call returns an {@link Arbitrary}, jqwik's random generator, for the call's
+ * arguments. {@code Machine m} is the specification's current state. {@code combine(a, b).as(f)} draws from {@code a}
+ * and {@code b}, and passes the values to {@code f}.
  */
 final class RangeActions {
     private static final Arbitrary<Integer> LENGTHS = Arbitraries.of(1, 2, 3, 4, 6, 8, 12);

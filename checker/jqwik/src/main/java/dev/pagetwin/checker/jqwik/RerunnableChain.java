@@ -13,17 +13,18 @@ import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChain.RunningState;
 
 /**
- * Makes a chain shrinkable even if it has not run yet.
+ * Wraps a chain, jqwik's random sequence of test actions, so that jqwik can shrink it even if it has not run yet.
  *
- * <p>After a failure, jqwik begins the next test session with the shrunk chain. It rebuilds that chain from the seed by
- * repeating its shrinking steps, without running the property. But a chain draws its actions only while it runs, so
- * there would be none to remove. This wrapper therefore runs the chain itself before it shrinks it.
+ * <p>This is needed when the tests are started again after a failure. jqwik then tries the shrunk chain of that failure
+ * first. It has saved only the seed and its shrinking steps, so it generates the original chain again and repeats those
+ * steps, without running the test. But a chain draws its actions only while it runs, so this chain has no actions to
+ * remove yet. This wrapper therefore runs the chain before it shrinks it.
  */
 final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
     private final Shrinkable<LockstepChain> chain;
 
-    /** Every instance of the chain that was handed out, to tell later whether one has run. */
-    private final List<LockstepChain> values = new CopyOnWriteArrayList<>();
+    /** Each chain object that {@link #value} has returned. {@link #shrink} checks whether any of them has run. */
+    private final List<LockstepChain> returnedChains = new CopyOnWriteArrayList<>();
 
     RerunnableChain(Shrinkable<LockstepChain> chain) {
         this.chain = chain;
@@ -32,45 +33,50 @@ final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
     @Override
     public ActionChain<Twin> value() {
         LockstepChain value = chain.value();
-        values.add(value);
+        returnedChains.add(value);
         return value;
     }
 
-    /**
-     * Offers shorter chains. There are none for a chain that is still marked as running: it has hung or has met a limit
-     * of pagetwin, and a shorter one would only do that again.
-     */
+    /** Returns the shorter chains that jqwik should try. */
     @Override
     public Stream<Shrinkable<ActionChain<Twin>>> shrink() {
-        boolean hasRun = values.stream().anyMatch(value -> value.running() != RunningState.NOT_RUN);
-        boolean isStuck = values.stream().anyMatch(value -> value.running() == RunningState.RUNNING);
+        boolean hasRun = returnedChains.stream().anyMatch(value -> value.running() != RunningState.NOT_RUN);
+        boolean isStuck = returnedChains.stream().anyMatch(value -> value.running() == RunningState.RUNNING);
         if (isStuck) {
+            // The chain has hung, or has needed something that pagetwin does not support. Shorter chains would only
+            // repeat that.
             return Stream.empty();
         }
-        if (!hasRun && !stillDiverges()) {
+        if (!hasRun && !runAndCheckForFailure()) {
+            // The bug has been fixed, so the saved shrinking steps would lead to an unrelated chain. If it gets no
+            // candidates, jqwik prints a warning and draws new chains.
             return Stream.empty();
         }
         return candidates().map(RerunnableChain::new);
     }
 
     /**
-     * Reorders jqwik's candidates so that shrinking needs far fewer runs. jqwik offers (1) the chain without its end,
-     * (2) chains that draw their later actions anew, which seldom fail, and (3) chains without one action. This method
-     * keeps the first candidate first and reverses the rest, so that (3) comes before (2).
+     * Reorders jqwik's candidates so that shrinking needs far fewer runs. jqwik offers them in this order:
+     *
+     * <ol>
+     *   <li>the chain with its end cut off;
+     *   <li>chains whose later actions are drawn anew, which seldom fail;
+     *   <li>chains with one action removed.
+     * </ol>
+     *
+     * <p>This method keeps the first candidate in place and reverses the rest, so that group 3 comes before group 2.
      */
     private Stream<Shrinkable<LockstepChain>> candidates() {
         List<Shrinkable<LockstepChain>> candidates =
                 new ArrayList<>(chain.shrink().toList());
+        // [a, b, c, d] is reversed to [d, c, b, a], and then rotated to [a, d, c, b].
         Collections.reverse(candidates);
         Collections.rotate(candidates, 1);
         return candidates.stream();
     }
 
-    /**
-     * Runs the chain, and tells whether it still fails. Once the bug is fixed, the recorded shrinking steps would lead
-     * to an unrelated chain. No candidates are offered then, so jqwik warns and draws new chains.
-     */
-    private boolean stillDiverges() {
+    /** Runs the chain, and returns whether the implementation still disagrees with the specification. */
+    private boolean runAndCheckForFailure() {
         try {
             Watchdog.watch(chain.value()::run);
             return false;

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.spec.op.Op;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,12 +14,13 @@ import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 
 /**
- * Executes a list of runs as one test. The runs are planned by pagetwin's own engine, the random search of
- * {@code pagetwin check}. Unlike in a chain, jqwik neither chooses nor shrinks their steps: it supplies at most a seed.
+ * Executes the random search of {@code pagetwin check} as one jqwik test. The search is a list of runs, and a run is a
+ * sequence of kernel steps in which an implementation is compared with the specification. pagetwin chooses and shrinks
+ * these steps itself. jqwik supplies at most the random seed.
  *
- * @param allowed the user's restriction of the operations
- * @param maxSteps the steps after which a run is cut off
- * @param reports the directory for a counterexample
+ * @param allowed the steps that the user allows
+ * @param maxSteps the number of steps after which a run is cut off
+ * @param reports the directory to which a counterexample is written
  */
 record SearchRunExecutor(Predicate<Op> allowed, int maxSteps, Path reports) {
     /** The name of the method that provides {@link #SEEDS}. */
@@ -28,7 +30,7 @@ record SearchRunExecutor(Predicate<Op> allowed, int maxSteps, Path reports) {
     static final Arbitrary<Long> SEEDS = Arbitraries.randomValue(Random::nextLong);
 
     /**
-     * Executes the runs in order, under the watchdog that detects a hanging design.
+     * Executes the runs in order, under a watchdog that detects an endless loop in the implementation.
      *
      * @param test the test's name, for its progress line
      * @throws DivergenceError for the first run that fails
@@ -45,19 +47,22 @@ record SearchRunExecutor(Predicate<Op> allowed, int maxSteps, Path reports) {
                 done++;
                 executeRun(planned, statistics);
             }
+            // The watchdog needs a return value, but nothing uses it.
             return runs;
         });
     }
 
     /** Executes one run, and counts its steps in the statistics. Throws a {@link DivergenceError} if the run fails. */
     private void executeRun(PlannedRun planned, ChainStatistics statistics) {
-        LiveRun run = new LiveRun(planned.boot(statistics.recordRunStart("run", planned.design(), planned.preset())))
+        RunObserver stepCounter = statistics.recordRunStart(/* runUnit= */ "run", planned.design(), planned.preset());
+        LiveRun run = new LiveRun(planned.boot(stepCounter))
                 .restrictedTo(allowed)
                 .limitedTo(Math.min(maxSteps, planned.maxSteps()));
-        RandomSearch.FailingRun found = planned.execute(run);
-        if (found != null) {
-            ChainSetup setup = new ChainSetup(planned.design(), found.preset(), planned.compare(), allowed, reports);
-            throw new DivergenceError(setup, found.ops(), found.divergence(), List.of());
+        RandomSearch.FailingRun failed = planned.execute(run);
+        if (failed != null) {
+            // Report the failure with the same error as for a chain of actions that jqwik has generated.
+            ChainSetup setup = new ChainSetup(planned.design(), failed.preset(), planned.compare(), allowed, reports);
+            throw new DivergenceError(setup, failed.ops(), failed.divergence(), /* actions= */ List.of());
         }
         statistics.recordRunEnd(run.twin());
     }

@@ -13,8 +13,11 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 import org.apiguardian.api.API;
 
 /**
- * Applies the {@link TestOptions} to a property that takes chains or the seed of a search, and prints its seed before
- * it runs. A seed or a number of tries in the property's own annotation stays. jqwik loads this class as a service.
+ * Sets the random seed and the number of tries of a jqwik property, and prints the seed before the property runs. The
+ * values come from system properties ({@link TestOptions}), unless the {@code @Property} annotation has its own.
+ *
+ * <p>The hook acts only on pagetwin's properties. Their parameter is either a chain (a random sequence of actions) or
+ * the seed for pagetwin's own random search. jqwik loads this class as a service.
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public final class SeedHook implements AroundPropertyHook {
@@ -32,7 +35,8 @@ public final class SeedHook implements AroundPropertyHook {
         Optional<String> seed = TestOptions.seed().map(String::valueOf);
         if (attributes.seed().isEmpty()) {
             attributes.setSeed(seed.orElseGet(() -> seedOfJqwik(attributes, property)));
-            // A project may tell jqwik to reject seeds that are fixed in its sources. This seed is not one of those.
+            // A project may configure jqwik to reject fixed seeds, so that nobody commits a test with a fixed seed.
+            // The seed that was just set would look like a fixed seed to jqwik, so allow it.
             attributes.setWhenFixedSeed(FixedSeedMode.ALLOW);
         }
         attributes.seed().ifPresent(chosen -> ConsoleStatusLine.begin(context.label() + ", seed " + chosen));
@@ -52,14 +56,16 @@ public final class SeedHook implements AroundPropertyHook {
 
     /**
      * Finds out which seed jqwik would choose. jqwik reveals its seed only after a run, so this runs the property with
-     * zero tries. A seed of our own would not do: after a failure, jqwik begins with the shrunk chain only if the seed
-     * is still that of the failure.
+     * zero tries.
+     *
+     * <p>We cannot just pick a seed ourselves. If the property failed last time, jqwik chooses the seed of that
+     * failure, and tries the shrunk failing chain first. With any other seed, it would not try that chain.
      */
     @SuppressWarnings("nullness:argument") // setTries(null) restores jqwik's default.
     private static String seedOfJqwik(PropertyAttributes attributes, PropertyExecutor property) {
         Optional<Integer> tries = attributes.tries();
         attributes.setTries(0);
-        // There is no seed if a provider has thrown. The real run reports that error.
+        // There is no seed if a @Provide method has thrown an exception. The real run will report that exception.
         String seed = property.execute().seed().orElse(Property.SEED_NOT_SET);
         attributes.setTries(tries.orElse(null));
         return seed;

@@ -18,22 +18,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Adds two rules to jqwik's shrinking of a property that runs chains. A try is one execution of the property, whether
- * on a new sample or on a shrunk candidate. jqwik loads this class as a service, so a test need not name it.
+ * Corrects two things in the way jqwik shrinks a failing chain, which is a random sequence of test actions. To shrink
+ * it, jqwik runs the property on shorter chains, the <em>candidates</em>. Each run of the property is a <em>try</em>.
  *
  * <ul>
- *   <li>Shrinking must keep the same failure. jqwik compares only an error's class and its line in the property, and
- *       these are the same for all failures of a chain. So this hook reports a candidate that fails in another way as
- *       passed.
- *   <li>Nothing may run after the property has ended. When its time for shrinking is up, jqwik gives the verdict, but
- *       leaves the shrinking thread running. So this hook waits for the current try, and refuses later tries.
+ *   <li>Shrinking must not drift to another bug. jqwik tells failures apart only by the error's class and the line of
+ *       the property that threw it. Both are the same for every failing chain. So if a candidate fails in another way
+ *       than the original chain, this hook reports that the candidate has passed.
+ *   <li>No try may run after the property has ended. When shrinking times out, jqwik ends the property, but leaves the
+ *       shrinking thread running. So this hook waits for the current try, and refuses later tries.
  * </ul>
+ *
+ * <p>jqwik loads this class as a service, so a test need not name it.
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
     /**
-     * The running properties, by their test instance. A try that finds no entry knows that its property has ended,
-     * which jqwik's own {@code Store} could not tell it.
+     * The tries of each running property. The key is the property's instance of the test class. The entry is removed
+     * when the property ends, so a late try finds no entry. jqwik's own {@code Store} cannot detect a late try.
      */
     private static final Map<Object, Tries> RUNNING = Collections.synchronizedMap(new IdentityHashMap<>());
 
@@ -62,8 +64,13 @@ public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
     /** The tries of one property. */
     private static final class Tries {
         private final ChainStatistics statistics;
+
+        /** How the first failing try has failed. Null until a try fails. */
         private @Nullable TryFailure firstFailure;
-        private volatile boolean shrinksChains;
+
+        /** Whether a chain has failed, so that jqwik's shrinking thread may be running. */
+        private volatile boolean isShrinking;
+
         private volatile boolean hasEnded;
 
         Tries(ChainStatistics statistics) {
@@ -82,16 +89,16 @@ public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
             TryFailure failure = TryFailure.of(result.throwable().orElse(null), parameters);
             if (firstFailure == null) {
                 firstFailure = failure;
-                shrinksChains = true;
+                isShrinking = true;
             }
-            // A different failure counts as a pass. If it counted as invalid, jqwik would go on to shrink the
-            // candidate.
+            // Report a different failure as "satisfied". "Invalid" would not do, because jqwik goes on to shrink an
+            // invalid candidate.
             return failure.equals(firstFailure) ? result : TryExecutionResult.satisfied();
         }
 
         /**
-         * Executes a try, and turns an exception from a user's hook into a result. jqwik would do that only outside all
-         * hooks, where this class could not compare the failure.
+         * Executes a try, and turns an exception from a user's hook into a result. jqwik does that too, but only after
+         * all hooks have returned. That is too late for {@link #run} to compare the failure with the first failure.
          */
         private static TryExecutionResult execute(TryExecutor aTry, List<Object> parameters) {
             try {
@@ -105,14 +112,14 @@ public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
 
         void end() {
             hasEnded = true;
-            if (shrinksChains) {
+            if (isShrinking) {
                 awaitCurrentTry();
             }
         }
 
-        /** Blocks until the current try has ended, since {@link #run} holds the same monitor. */
+        /** Blocks until the current try has ended: {@link #run} holds this object's lock for the whole try. */
         private synchronized void awaitCurrentTry() {
-            shrinksChains = false;
+            isShrinking = false;
         }
     }
 
@@ -129,7 +136,7 @@ public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
         return PropagationMode.ALL_DESCENDANTS;
     }
 
-    /** Runs inside all other hooks, so that the last try has ended before one of them cleans up or minimises. */
+    /** Runs inside all other hooks, so that the last try has ended before any other hook handles the result. */
     @Override
     public int aroundPropertyProximity() {
         return Integer.MAX_VALUE;

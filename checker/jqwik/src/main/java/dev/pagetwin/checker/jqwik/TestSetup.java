@@ -26,15 +26,22 @@ import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChainArbitrary;
 
 /**
- * Turns the settings of a {@link LockstepChains} into jqwik's chains, or into runs of pagetwin's own engine. Either
- * way, it first tells the {@link ChainStatistics} what the test must cover, and what it leaves untested.
+ * Sets up a test from the user's settings ({@link LockstepChains}). The test compares a <em>design</em>, the
+ * implementation under test, with the specification. It does so in one of two ways:
  *
- * <p>A bulk call is a whole call on a range of pages ({@link RangeActions}). A preset is a named machine size with a
- * set of operations. A wide machine is a preset's machine, enlarged to have room for such ranges
- * ({@link MachineArbitraries}).
+ * <ul>
+ *   <li>jqwik generates <em>chains</em>, which are random sequences of actions: see {@link #generator}.
+ *   <li>pagetwin's own search chooses the steps: see {@link #searchSchedule} and {@link #searchExecutor}.
+ * </ul>
+ *
+ * <p>Either way, the test runs in <em>presets</em>. A preset is a named machine size with a set of operations. This
+ * class also tells the {@link ChainStatistics} what the test must cover, and what it leaves untested.
  */
 record TestSetup(LockstepChains settings) {
-    /** The share of the chains that run on a wide machine, where they can. */
+    /**
+     * The percentage of chains that run on a wide machine, if their preset permits that. A wide machine is enlarged, to
+     * have room for calls on whole ranges of pages.
+     */
     private static final int PERCENT_WIDE = 40;
 
     // The weights of the optional actions, relative to the weights in MmActions.chains.
@@ -42,16 +49,18 @@ record TestSetup(LockstepChains settings) {
     private static final int BUSY_LOCK_WEIGHT = 16;
 
     /**
-     * Returns a generator that draws a preset, then a machine for the preset, and then a chain on that machine.
+     * Returns a generator that draws a preset, then a variant of the preset's machine, and then a chain on that
+     * machine.
      *
-     * @throws BadInput if the restrictions leave no operation
+     * @param genSize jqwik's hint for the size of generated values
+     * @throws BadInput if the user's restrictions leave no operation
      */
     RandomGenerator<ActionChain<Twin>> generator(int genSize) {
         ChainStatistics statistics = prepareStatistics();
         if (!settings.leavesCoverageToSearch) {
             statistics.addUntested("real sizes, seeded bugs and exhaustive searches, which LockstepContract has");
         }
-        if (settings.isBuiltIn && !makesBulkCalls()) {
+        if (settings.isBuiltIn && !allowsCallsOnRanges()) {
             statistics.addUntested("whole calls on ranges, which cannot keep to presets or restrictions");
         }
         RandomGenerator<Preset> anyPreset =
@@ -60,8 +69,9 @@ record TestSetup(LockstepChains settings) {
         // The draws are nested by hand, because jqwik never shrinks a chain that comes from flatMap.
         return random -> {
             Preset preset = anyPreset.next(random).value();
-            boolean isWide =
-                    makesBulkCalls() && MachineArbitraries.canWiden(preset) && random.nextInt(100) < PERCENT_WIDE;
+            boolean isWide = allowsCallsOnRanges()
+                    && MachineArbitraries.canWiden(preset)
+                    && random.nextInt(100) < PERCENT_WIDE;
             Arbitrary<Preset> machines = isWide
                     ? MachineArbitraries.wideVariants(preset, settings.design)
                     : MachineArbitraries.variants(preset, settings.design);
@@ -76,17 +86,19 @@ record TestSetup(LockstepChains settings) {
     }
 
     /**
-     * Whether the chains make bulk calls. A bulk call takes many kinds of steps, so it could not respect the user's
-     * choice of presets or operations.
+     * Whether the chains may make calls on whole ranges of pages. These calls test the optimised loops of pagetwin's
+     * built-in designs. Such a call takes many kinds of steps, so it is left out if the user has restricted the
+     * operations or named the presets.
      */
-    private boolean makesBulkCalls() {
+    private boolean allowsCallsOnRanges() {
         return settings.isBuiltIn && !settings.isRestricted && !hasNamedPresets();
     }
 
     /** The chains on one machine: the standard actions, the optional actions that apply, and the user's actions. */
     private Arbitrary<LockstepChain> chains(
             Preset machine, boolean isWide, MmActions actions, ChainStatistics statistics) {
-        // jqwik boots a new twin each time it reruns the chain to shrink it. The statistics count only the first run.
+        // A Twin holds the specification and the design. jqwik creates a new Twin each time it reruns the chain to
+        // shrink it. The statistics count only the first run.
         AtomicInteger boots = new AtomicInteger();
         ActionChainArbitrary<Twin> chains = actions.chains(() -> {
             boolean isFirstRun = boots.incrementAndGet() == 1;
@@ -97,15 +109,14 @@ record TestSetup(LockstepChains settings) {
         if (isWide) {
             chains = actions.withCallsOnRanges(chains);
         }
-        if (makesBulkCalls()) {
+        if (allowsCallsOnRanges()) {
             chains = chains.withAction(SNAPSHOT_WEIGHT, actions.snapshot());
         }
         if (settings.design.triesLocks()) {
             chains = chains.withAction(BUSY_LOCK_WEIGHT, actions.callWithBusyLock());
         }
-        for (Tuple2<Integer, Action<Twin>> own : settings.userActions) {
-            // The pair holds the weight and the action.
-            chains = chains.withAction(own.get1(), own.get2());
+        for (Tuple2<Integer, Action<Twin>> weightAndAction : settings.userActions) {
+            chains = chains.withAction(weightAndAction.get1(), weightAndAction.get2());
         }
         ChainSetup setup =
                 new ChainSetup(settings.design, machine, settings.compare, settings.allowed, settings.reports);
@@ -117,7 +128,10 @@ record TestSetup(LockstepChains settings) {
         return chains.map(chain -> new LockstepChain(chain, setup, actions::cleanUp, afterRun));
     }
 
-    /** The runs of pagetwin's own engine in the same presets. */
+    /**
+     * Plans the runs of pagetwin's own search. Unless the user has named presets, the search also replays the steps
+     * that expose pagetwin's seeded (deliberately kept) bugs.
+     */
     RunSchedule searchSchedule() {
         return new RunSchedule(
                 settings.design,
@@ -126,12 +140,13 @@ record TestSetup(LockstepChains settings) {
                 hasNamedPresets() ? List.of() : SeededBugRun.committed());
     }
 
-    /** Prepares a test that runs pagetwin's own engine, with the same restrictions. */
+    /** Returns the executor for pagetwin's own search, which obeys the same restrictions as the chains. */
     SearchRunExecutor searchExecutor() {
         prepareStatistics();
         return new SearchRunExecutor(settings.allowed, settings.maxSteps, settings.reports);
     }
 
+    /** Whether the user has named presets, instead of taking the default presets. */
     private boolean hasNamedPresets() {
         return !settings.requestedPresets.equals(Presets.forRandomTests());
     }
@@ -146,6 +161,7 @@ record TestSetup(LockstepChains settings) {
         if (settings.maxSteps < Integer.MAX_VALUE) {
             statistics.addUntested("runs of more than " + Phrases.count(settings.maxSteps, "step"));
         }
+        // With leavesCoverageToSearch, the same test class also runs pagetwin's own search, which checks the coverage.
         if (!settings.leavesCoverageToSearch) {
             statistics.requirements().requireDesign(settings.design);
             statistics.addUntested(ScopeSummary.REAL_LINUX);
@@ -160,8 +176,8 @@ record TestSetup(LockstepChains settings) {
     /** Notes which presets the design cannot run in, and which presets were adapted to the design. */
     private void notePresetsOfDesign(ChainStatistics statistics) {
         for (String reason : DesignPresets.skipReasons(settings.requestedPresets, settings.design)) {
-            // A built-in design may be unable to run in some default presets. That is listed as untested only if the
-            // test has named the presets.
+            // It is normal that a built-in design cannot run in some default presets, so that is only a detail line.
+            // A skipped preset is listed as untested if the user has named the presets or has written the design.
             if (hasNamedPresets() || settings.design instanceof UserDesign) {
                 statistics.addUntested(ScopeSummary.skippedRuns(reason));
             } else {

@@ -8,25 +8,34 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Identifies how a try, one execution of a property, has failed. {@link ShrinkingHook} accepts a shrunk candidate only
- * if its {@code TryFailure} equals that of the first failing try.
+ * Describes how a try, one execution of a jqwik property, has failed. The property runs a <em>chain</em>, which is a
+ * random sequence of actions. While jqwik shrinks a failing chain, {@link ShrinkingHook} accepts a shorter chain only
+ * if it fails with an equal {@code TryFailure}.
  */
 sealed interface TryFailure {
     /**
-     * The design and the specification disagree.
+     * The implementation and the specification disagree.
      *
-     * @param inCleanup whether the disagreement shows only in the cleanup at the chain's end. The cleanup frees every
-     *     page, so without this distinction jqwik could remove the munmap that leaks, and still see the same leak
+     * @param identity the kind of disagreement, and the invariants that are broken
+     * @param inCleanup whether the disagreement shows only in the cleanup, which frees every page at the end of a
+     *     chain. Suppose that a munmap leaks memory. If jqwik removes the munmap, the cleanup frees the page and shows
+     *     the same leak. This flag makes that a different failure, so the munmap stays in the chain
      */
     record Diverged(FailureIdentity identity, boolean inCleanup) implements TryFailure {}
 
-    /** One of the user's invariants is broken. They are numbered as they were added, since a label is optional. */
+    /**
+     * An invariant that the user has added to the chain is broken.
+     *
+     * @param number identifies the invariant by the order in which it was added. Its label cannot, as it is optional
+     * @param error what the invariant has thrown
+     */
     record BrokenInvariant(int number, TryFailure error) implements TryFailure {}
 
     /**
-     * Other code has thrown, such as a user's action.
+     * Other code, such as a user's action, has thrown an exception.
      *
-     * @param place the stack frames from the throw up to jqwik or the chain, each as "class:line"
+     * @param type the name of the exception's class
+     * @param place the top of its stack trace, down to the first frame of jqwik or of the chain, each as "class:line"
      */
     record Threw(String type, List<String> place) implements TryFailure {}
 
@@ -34,8 +43,11 @@ sealed interface TryFailure {
     record ReturnedFalse() implements TryFailure {}
 
     /**
-     * The failure of a try. A chain among the parameters is asked first, since an assertion library may have kept only
-     * the text of its error.
+     * Returns the failure of a try. If a parameter of the property is a chain that has failed, the chain's own record
+     * of the failure is used. That is more reliable than {@code thrown}, because an assertion library may have replaced
+     * the chain's error and kept only its text.
+     *
+     * @param thrown what the property has thrown, or null if it has returned false
      */
     static TryFailure of(@Nullable Throwable thrown, List<Object> parameters) {
         for (Object parameter : parameters) {
@@ -47,9 +59,10 @@ sealed interface TryFailure {
         return thrown == null ? new ReturnedFalse() : of(thrown);
     }
 
-    /** The failure that an error stands for: a divergence among its causes, or else the innermost cause. */
+    /** Describes an error by the {@link DivergenceError} among its causes, or else by its innermost cause. */
     static TryFailure of(Throwable thrown) {
         Throwable innermost = thrown;
+        // The set ends the loop if the causes form a cycle.
         Set<Throwable> seen = new HashSet<>();
         for (Throwable cause = thrown; cause != null && seen.add(cause); cause = cause.getCause()) {
             if (cause instanceof DivergenceError error) {
@@ -67,7 +80,7 @@ sealed interface TryFailure {
             if (type.startsWith("net.jqwik.engine.") || type.equals(LockstepChain.class.getName())) {
                 break;
             }
-            // The frames of reflection change once a method has been called often.
+            // Skip the JDK's frames. Its reflection frames change once a method has been called often.
             if (!type.startsWith("java.") && !type.startsWith("jdk.")) {
                 place.add(type + ":" + frame.getLineNumber());
             }

@@ -17,20 +17,25 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 import org.apiguardian.api.API;
 
 /**
- * Fails the run if the user has added something that nothing runs. It looks at each test class that uses pagetwin, and
- * reports once, after all tests, so that their verdicts are not lost. jqwik loads this class as a service.
+ * Fails the build if the user has written a test that never runs, such as a private {@code @Property} or a
+ * counterexample file in the wrong directory. The hook collects the test classes that use pagetwin. It checks them only
+ * after all tests have ended, so that its error hides no test's result. jqwik loads this class as a service.
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public final class UnrunHook implements AroundPropertyHook, AfterContainerHook {
+    /** The test classes that have run and that use pagetwin. */
     private final Set<Class<?>> tests = new LinkedHashSet<>();
 
-    /** An instance of each contract that has run, which knows its directories. */
-    private final Map<Class<?>, Object> instances = new LinkedHashMap<>();
+    /**
+     * An instance of each contract that has run. A contract is a test class that inherits pagetwin's ready-made tests,
+     * which run the files in a directory. The instance is kept to ask it for that directory.
+     */
+    private final Map<Class<?>, Object> contracts = new LinkedHashMap<>();
 
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
         if (TestMethods.isContract(context.containerClass())) {
-            instances.put(context.containerClass(), context.testInstance());
+            contracts.put(context.containerClass(), context.testInstance());
         }
         return property.execute();
     }
@@ -40,7 +45,7 @@ public final class UnrunHook implements AroundPropertyHook, AfterContainerHook {
     public void afterContainer(ContainerLifecycleContext context) {
         Class<?> test = context.optionalContainerClass().orElse(null);
         if (test == null) {
-            // The container without a class is jqwik's engine, which ends last.
+            // jqwik calls this method after each test class, and then a last time, without a class, after all tests.
             reportProblems();
         } else if (IgnoredTestFinder.usesPagetwin(test)) {
             tests.add(test);
@@ -51,10 +56,10 @@ public final class UnrunHook implements AroundPropertyHook, AfterContainerHook {
         Set<String> problems = new LinkedHashSet<>();
         for (Class<?> test : tests) {
             problems.addAll(IgnoredTestFinder.findProblems(test));
-            problems.addAll(UnusedTestFileFinder.findProblems(Path.of(""), test, instances.values()));
+            problems.addAll(UnusedTestFileFinder.findProblems(/* project= */ Path.of(""), test, contracts.values()));
         }
         tests.clear();
-        instances.clear();
+        contracts.clear();
         if (!problems.isEmpty()) {
             throw new BadInput(List.copyOf(problems));
         }

@@ -24,8 +24,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
- * Finds the counterexamples, step files and litmus tests of a user's project that no test runs, for example because
- * they are in the wrong directory or have a mistyped suffix. {@link UnrunHook} reports them.
+ * Finds the test files of a user's project that no test runs, for example because they are in the wrong directory or
+ * have a mistyped suffix. {@link UnrunHook} reports them. Test files are counterexamples ({@code .cex}), hand-written
+ * steps ({@code .steps}), and short lists of system calls ({@code .litmus}).
  *
  * <p>Such files are run by contracts: test classes that extend {@link LockstepContract} or implement
  * {@link RunsLitmusTests}. This class asks each contract of the project for its directory, and looks for files that
@@ -138,8 +139,9 @@ final class UnusedTestFileFinder {
     }
 
     /**
-     * Whether a contract that has not run here may run in another JVM, or in a build without a filter. By default a
-     * build runs only top-level classes, and jqwik leaves out a disabled class.
+     * Whether a contract class counts as run, although it has not run in this JVM. The build may run it in another JVM,
+     * or the user may have left it out with {@code mvn -Dtest=...}. Nested, abstract and disabled classes never count,
+     * since a default build does not run them.
      */
     static boolean mayRunElsewhere(Class<?> type) {
         boolean hasUsualName = FailureReport.IN_GRADLE

@@ -16,21 +16,28 @@ import net.jqwik.api.statistics.StatisticsReport;
 import org.apiguardian.api.API;
 
 /**
- * Prints the PASS of a property that ran chains, and leaves out the reports of jqwik that would repeat a verdict. jqwik
- * loads this class as a service, so a test need not name it.
+ * Prints pagetwin's PASS line for a jqwik property that has run chains (random sequences of actions) and has passed.
+ * The hook also hides two kinds of jqwik's own output:
+ *
+ * <ul>
+ *   <li>the long tables of statistics, unless the test asks for them;
+ *   <li>the report on the property's result, if pagetwin has already printed that result.
+ * </ul>
+ *
+ * <p>jqwik loads this class as a service, so a test need not name it.
  */
 @API(status = API.Status.INTERNAL, since = "2.1")
 public final class VerdictHook implements AroundPropertyHook {
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
         ChainStatistics statistics = ChainStatistics.ofProperty();
-        // Whether pagetwin has reported the verdict, so that jqwik's report would only repeat it. The @Example tests of
-        // a contract always report their own.
+        // Whether pagetwin has printed the result. This is true from the start for a test that prints its own result.
         AtomicBoolean verdictReported = new AtomicBoolean(printsOwnVerdict(context.targetMethod()));
         boolean wantsTables = hasStatisticsReport(context);
-        boolean hasOnlyChain = takesAtMostAChain(context.targetMethod());
+        boolean hasNoOtherParameters = takesAtMostAChain(context.targetMethod());
+        // The reporter evaluates these two conditions later, when jqwik is about to print.
         BooleanSupplier hidesTables = () -> statistics.hasStartedARun() && !wantsTables;
-        BooleanSupplier hidesResult = () -> verdictReported.get() && hasOnlyChain;
+        BooleanSupplier hidesResult = () -> verdictReported.get() && hasNoOtherParameters;
         context.wrapReporter(shown -> new QuietReporter(shown, hidesTables, hidesResult));
 
         try {
@@ -46,11 +53,12 @@ public final class VerdictHook implements AroundPropertyHook {
                     statistics.detailLines().forEach(note -> System.out.println("pagetwin: " + note));
                 }
             } else if (hasDetailedFailure(result)) {
-                // This error lists the steps. For any other error, jqwik's report is needed to show them.
+                // pagetwin's error already lists the failing steps. Other errors do not, and need jqwik's report.
                 verdictReported.set(true);
             }
             return result;
         } finally {
+            // End the test's line on the console, unless a PASS has ended it above.
             ConsoleStatusLine.endWithoutPass();
         }
     }
@@ -66,7 +74,8 @@ public final class VerdictHook implements AroundPropertyHook {
     }
 
     /**
-     * The name and seed for the verdict's line. They are used only if {@link SeedHook} has not begun the line already.
+     * The property's name and seed, which begin the PASS line. Usually {@link SeedHook} has printed them already, and
+     * this text is not used.
      */
     private static String name(PropertyLifecycleContext context, PropertyExecutionResult result) {
         boolean usesSeed = context.targetMethod().getParameterCount() > 0;
@@ -74,8 +83,8 @@ public final class VerdictHook implements AroundPropertyHook {
     }
 
     /**
-     * Whether the test has no parameter, or only a chain or the seed of a search. Otherwise jqwik's report must stay,
-     * since only it shows the values of the other parameters.
+     * Whether the test has no parameter, or only a chain, or only the seed for pagetwin's own search. If it has other
+     * parameters, jqwik's report must stay, since only that report shows their values.
      */
     private static boolean takesAtMostAChain(Method test) {
         Parameter[] parameters = test.getParameters();
@@ -85,7 +94,10 @@ public final class VerdictHook implements AroundPropertyHook {
         return parameters[0].getType() == ActionChain.class || TestMethods.isSeed(parameters[0]);
     }
 
-    /** Whether the test is one that a contract defines and that prints its own verdict. */
+    /**
+     * Whether the test is one of pagetwin's ready-made tests that print their own result. These are the test of
+     * {@link RunsLitmusTests}, and the {@code @Example} methods of {@link LockstepContract}.
+     */
     private static boolean printsOwnVerdict(Method test) {
         if (RunsLitmusTests.class.isAssignableFrom(test.getDeclaringClass())) {
             return test.getName().equals(RunsLitmusTests.TEST);

@@ -12,7 +12,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Makes the output of {@code pagetwin linux list calls}. The components of the JSON records are the JSON keys. */
+/**
+ * Makes the output of {@code pagetwin linux list calls}: the system calls and memory accesses that a test can make on a
+ * real kernel. The components of the records named {@code ...Json} are the keys in the output of {@code --json}.
+ */
 final class CallList {
     private CallList() {}
 
@@ -34,6 +37,7 @@ final class CallList {
         return calls;
     }
 
+    /** The entry of one call: a heading, its meaning, and its arguments except those that all calls have. */
     private static List<String> callLines(CallRow row) {
         CallType type = row.type();
         List<String> parts = new ArrayList<>();

@@ -12,6 +12,7 @@ import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.linux.run.UserTests;
+import dev.pagetwin.checker.linux.run.WholeKernel;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.check.RandomCheck;
@@ -54,7 +55,7 @@ import picocli.CommandLine.Option;
             "  pagetwin linux check --for 8h --resume ~/campaign"
         })
 final class CheckCommand extends TargetCommand {
-    /** A run with {@code --for} draws its seed below this, so that the seed is easy to type again. */
+    /** With {@code --for}, the seed is a random number below this limit, so that it is easy to type again. */
     private static final int RANDOM_SEED_LIMIT = 1_000_000;
 
     @ArgGroup
@@ -132,7 +133,7 @@ final class CheckCommand extends TargetCommand {
     /** @throws BadInput if the options conflict, the target cannot be loaded, or an output directory is not writable */
     @Override
     public Integer call() {
-        target.chooseTarget(this, "--features", "--preset");
+        target.chooseTarget(this, /* onlyForSource...= */ "--features", "--preset");
         return target.bootsKernel() ? checkKernel() : checkSource();
     }
 
@@ -140,6 +141,7 @@ final class CheckCommand extends TargetCommand {
         rejectOptions("unless a kernel is booted", "--run", "--resume", "--strategy", "--fail-fast");
         rejectOptions("with --source, whose files are only here", "--engine", "--master", "--conf");
         return reports.run(this, budgetOptions.budget(), seed == null ? 0 : seed, threads, out, context -> {
+            // A "design" is an implementation under test. Here it is the compiled C files.
             SourceDesign design = target.sources().compileDesign();
             RandomCheck.Settings settings =
                     new RandomCheck.Settings(presets.names(), counterexamples, verbose, /* remote= */ null);
@@ -157,8 +159,8 @@ final class CheckCommand extends TargetCommand {
             try (@Nullable SearchCluster cluster = engine.connect()) {
                 KernelSearchChoice search =
                         new KernelSearchChoice(regressions(), chosenStrategies(), failFast, verbose, resume, cluster);
-                return target.openKernel(this, context, search)
-                        .check(target.compilePrograms(userTests, this, context), context);
+                WholeKernel kernel = target.openKernel(this, context, search);
+                return kernel.check(target.compilePrograms(userTests, this, context), context);
             }
         });
     }
@@ -176,7 +178,7 @@ final class CheckCommand extends TargetCommand {
         return limitedByTime ? new SplittableRandom().nextInt(RANDOM_SEED_LIMIT) : SearchSettings.DEFAULT_SEED;
     }
 
-    /** The counterexamples that the search replays. */
+    /** The saved counterexamples that the search replays first: the user's, or by default pagetwin's own. */
     private List<Path> regressions() {
         return counterexamples == null
                 ? LinuxCounterexamples.withThoseOfModel()

@@ -32,10 +32,12 @@ import picocli.CommandLine.Parameters;
 /**
  * The command {@code pagetwin linux conform}, which checks that pagetwin's model can behave like a released kernel.
  *
- * <p>It runs <em>workloads</em>: a workload is a start state and some system calls. The calls are made in every order,
+ * <p>It runs <em>workloads</em>. A workload is a start state and some system calls. The calls are made in every order,
  * both on the kernel and in the model. The model must reach each page state and each change of state that Linux shows.
- * With {@code --record}, those changes (the "arrows" of the state diagrams) are written to a file for the
- * specification's pages.
+ * A litmus test, which is a hand-written list of calls, can serve as a workload too.
+ *
+ * <p>The specification's documentation has diagrams of page states, in which each change of state is an <em>arrow</em>.
+ * {@code --record} writes a file with the arrows that Linux was seen to take, so that the diagrams can mark them.
  */
 @CommandLine.Command(
         name = "conform",
@@ -45,7 +47,7 @@ import picocli.CommandLine.Parameters;
                 + "every change of state that Linux shows. This tests pagetwin, not the kernel.",
         footer = {"", "Example:", "  pagetwin linux conform --kernel 6.12"})
 final class ConformCommand extends Command {
-    /** The argument that selects the workloads whose arrows are recorded. CI runs these. */
+    /** The argument that stands for all workloads that {@code --record} needs. CI runs these workloads. */
     private static final String RECORDED = "recorded";
 
     @Parameters(
@@ -70,7 +72,7 @@ final class ConformCommand extends Command {
     private @Nullable Path recording;
 
     /**
-     * @throws BadInput if a workload is unknown, or the model does not follow the kernel's release
+     * @throws BadInput if a workload is unknown, or the model does not describe this release of Linux
      * @throws Unsupported if the guest does not start, crashes or cannot be observed
      */
     @Override
@@ -90,13 +92,10 @@ final class ConformCommand extends Command {
         }
         TestResult result =
                 VerdictTable.judge(ModelComparison.of(report, prepared.image().release()));
-        Path file = recording;
-        if (file != null && result.verdict() == Verdict.PASS) {
-            Output.write(
-                    file,
-                    report.results()
-                            .arrowsSeenOnLinux(prepared.image().release())
-                            .text());
+        Path recordFile = recording;
+        if (recordFile != null && result.verdict() == Verdict.PASS) {
+            String release = prepared.image().release();
+            Output.write(recordFile, report.results().arrowsSeenOnLinux(release).text());
         }
         if (verbose) {
             print(report.stateLines());
@@ -116,6 +115,7 @@ final class ConformCommand extends Command {
                 workloads.add(workload);
             }
         }
+        // Add the chosen litmus tests from pagetwin's repository.
         workloads.addAll(LitmusWorkloads.committed(this::isChosen));
         for (String name : names) {
             boolean isWorkload =
@@ -141,13 +141,14 @@ final class ConformCommand extends Command {
         }
         progress.at("reading the kernel's layout", /* done= */ 0, /* total= */ 0);
         try (ObservedKernel linux = ObservedKernel.boot(prepared.vm())) {
+            // UsualChoices makes the model choose as this release usually does, wherever a kernel has a choice.
             Conformance conformance = new Conformance(linux, UsualChoices.of(release), progress);
             for (KernelWorkload workload : workloads) {
                 conformance.search(workload);
             }
             ConformanceReport report = ConformanceReport.of(conformance, release);
-            // A limit is a known difference between the model and Linux, and the report lists the limits that did not
-            // show. Only a run of all workloads is expected to show every limit, so a partial run leaves that list out.
+            // The model differs from Linux in some known ways, called limits. The report lists the limits that no
+            // workload has shown. That list means something only if all workloads have run.
             return names.isEmpty() ? report : report.withoutUnseenLimits();
         }
     }

@@ -28,9 +28,15 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The command {@code pagetwin linux explore}: an exhaustive search, whereas {@code check} only takes random samples. On
- * a kernel, it makes every system call in every start state (a folio in a given condition), up to a depth. On C files
- * from {@code --source}, it visits every state of a small model.
+ * The command {@code pagetwin linux explore}, which searches exhaustively, whereas {@code check} only takes random
+ * samples. It has two kinds of target:
+ *
+ * <ul>
+ *   <li>A real kernel. The search begins in each <em>start state</em>, such as "a shared folio that is swapped out".
+ *       From there it tries every sequence of system calls, up to {@code --depth} calls.
+ *   <li>C files from {@code --source}, which run on a small model of the kernel. The search visits every state of that
+ *       model.
+ * </ul>
  */
 @CommandLine.Command(
         name = "explore",
@@ -104,7 +110,8 @@ final class ExploreCommand extends TargetCommand {
     /** @throws BadInput if the options conflict, the target cannot be loaded, or an output is not writable */
     @Override
     public Integer call() {
-        target.chooseTarget(this, "--features", "--preset", "--symmetry", "--max-states", "--table");
+        target.chooseTarget(
+                this, /* onlyForSource...= */ "--features", "--preset", "--symmetry", "--max-states", "--table");
         return target.bootsKernel() ? exploreKernel() : exploreSource();
     }
 
@@ -123,11 +130,14 @@ final class ExploreCommand extends TargetCommand {
                 context -> compileAndExplore(workers, maxSteps, context));
     }
 
+    /** Compiles the C files into a "design", an implementation that runs on the model, and explores that design. */
     private RunResult compileAndExplore(int workers, int maxSteps, RunContext context) {
         SourceDesign design = target.sources().compileDesign();
         ExhaustiveCheck check =
                 search.check(design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
         SourceVerdict verdict = new SourceVerdict(design, comparison.of(design), context);
+        // verdict.explore starts the search. It supplies the failureWriter, which saves a failure as a counterexample
+        // unless the files have the same failure without the patch.
         return verdict.explore(failureWriter -> check.run(
                 new Explorer(Options.defaults().withWorkers(workers)),
                 /* remote= */ null,
@@ -140,7 +150,7 @@ final class ExploreCommand extends TargetCommand {
     private int exploreKernel() {
         int defaultDepth = states.isEmpty() ? 1 : DEPTH_FROM_CHOSEN_STATES;
         ExploreRequest request = new ExploreRequest(depth == null ? defaultDepth : depth, states);
-        Path journal = journal();
+        Path checkpointDirectory = checkpointDirectory();
         return reports.run(
                 this,
                 Budget.DEFAULT,
@@ -148,16 +158,17 @@ final class ExploreCommand extends TargetCommand {
                 threads,
                 out,
                 context -> {
+                    // The cluster is null if the search runs on this machine.
                     try (@Nullable SearchCluster cluster = engine.connect()) {
-                        return target.openKernel(
-                                        this, context, KernelSearchChoice.ofExploration(verbose, journal, cluster))
-                                .explore(request, context);
+                        KernelSearchChoice choice =
+                                KernelSearchChoice.ofExploration(verbose, checkpointDirectory, cluster);
+                        return target.openKernel(this, context, choice).explore(request, context);
                     }
                 });
     }
 
-    /** The directory in which the search saves each result, or null. */
-    private @Nullable Path journal() {
+    /** The directory of {@code --checkpoint} or {@code --resume}, where results are saved. Null without either. */
+    private @Nullable Path checkpointDirectory() {
         if (resume != null && checkpoint != null) {
             throw new BadInput("--resume: cannot be used with --checkpoint");
         }

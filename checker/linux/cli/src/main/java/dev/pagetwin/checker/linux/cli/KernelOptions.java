@@ -111,8 +111,8 @@ final class KernelOptions {
     }
 
     /**
-     * Splits these options into one copy for each kernel, by its name, for a run that compares kernels. Several
-     * {@code .deb} packages together count as one kernel.
+     * Returns a copy of these options for each {@code --kernel}, for a run that compares kernels. The key is the
+     * kernel's name. Several {@code .deb} packages together count as one kernel.
      *
      * @throws BadInput if a kernel is named twice, or {@code --modules} could belong to several kernels
      */

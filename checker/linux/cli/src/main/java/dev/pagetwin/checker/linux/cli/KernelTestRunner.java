@@ -11,35 +11,50 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the tests of {@code linux run} on kernels under QEMU. The guests stay booted between the runs of
- * {@code --watch}.
+ * Runs the tests of {@code pagetwin linux run} on kernels under QEMU. A test is a program or a litmus test, which is a
+ * short list of system calls. With {@code --watch}, {@link #run} is called again whenever a file is saved, and the
+ * guests stay booted between the calls.
  */
 final class KernelTestRunner implements TestRunner {
     /** The values of {@code --exhaustive}, {@code --threads} and {@code --out}. */
     record Settings(boolean exhaustive, @Nullable Integer threads, Path out) {}
 
     private final Command command;
+
+    /** The options that choose the kernels. */
     private final TargetOptions target;
-    private final ColumnOptions columns;
+
+    /**
+     * The options that choose designs, which are implementations that run on the model. Litmus tests run on these
+     * designs too. Each design gets a column next to the kernels in the table of results.
+     */
+    private final ColumnOptions designs;
+
     private final Settings settings;
     private final Reporter reporter;
+
+    /** Opens the kernel when it is first needed, and then keeps it booted. */
     private final KeptKernel kernel;
+
     private boolean isWatching;
 
     KernelTestRunner(
-            Command command, TargetOptions target, ColumnOptions columns, Settings settings, Reporter reporter) {
+            Command command, TargetOptions target, ColumnOptions designs, Settings settings, Reporter reporter) {
         this.command = command;
         this.target = target;
-        this.columns = columns;
+        this.designs = designs;
         this.settings = settings;
         this.reporter = reporter;
-        this.kernel = new KeptKernel(context -> target.openForTests(
-                command, context, columns.areNamed(target.sources()) ? columns.load(target.sources()) : List.of()));
+        this.kernel = new KeptKernel(context -> {
+            boolean hasDesigns = designs.areNamed(target.sources());
+            return target.openForTests(command, context, hasDesigns ? designs.load(target.sources()) : List.of());
+        });
     }
 
     @Override
     public int run(List<Path> files) {
-        // With --watch, do not reject an option that has no effect on these files. It may be meant for another test.
+        // readAndValidate rejects an option that has no effect on these files, such as --exhaustive. Avoid that with
+        // --watch: only the saved files are run again, and the option may be meant for another file.
         UserTests tests = isWatching
                 ? target.readTests(files, /* exhaustive= */ false).withExhaustive(settings.exhaustive)
                 : readAndValidate(files);
@@ -61,7 +76,8 @@ final class KernelTestRunner implements TestRunner {
         isWatching = true;
         validateOptions();
         command.stopGracefullyOnSignal();
-        // Open the kernel now, so that a wrong --kernel ends the command. The context serves only that purpose.
+        // Open the kernel now, so that a wrong --kernel ends the command at once. Opening needs a RunContext. No test
+        // runs with this context, so its budget, seed and baseline are placeholders.
         try (ProgressReporter progress = command.progressReporter("run")) {
             kernel.forRun(new RunContext(
                     Budget.DEFAULT,
@@ -79,10 +95,11 @@ final class KernelTestRunner implements TestRunner {
     private void validateOptions() {
         if (target.sources().treeToBuild() != null) {
             command.rejectOptions("with --tree", "--design", "--classpath", "--strict");
-        } else if (!columns.areNamed(target.sources())) {
+        } else if (!designs.areNamed(target.sources())) {
             command.rejectOptions("with --kernel", "--classpath", "--strict");
         }
         target.rejectIgnoredOptions(command);
+        // The tests may concern only a small part of a patch, so by default they need not cover its changed lines.
         target.acceptAnyCoverage(command);
     }
 

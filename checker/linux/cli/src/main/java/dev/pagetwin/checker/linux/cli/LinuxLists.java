@@ -23,21 +23,26 @@ import java.util.stream.Stream;
 final class LinuxLists {
     private LinuxLists() {}
 
-    /** The properties of the model, and then the rules that only kernels are checked for. */
+    /** The properties that the model checks, followed by the page table rules that are checked only on real kernels. */
     static Catalog invariants() {
         Map<String, CheckedProperty> byName = new LinkedHashMap<>();
         for (Catalog.Property property : Catalog.Property.all()) {
             byName.put(property.name(), new CheckedProperty(property, /* isCheckedInModel= */ true));
         }
         for (RuleRow rule : RuleRow.ALL) {
-            Catalog.Property property = new Catalog.Property(rule.name(), "monitor", rule.sentence(), rule.onKernels());
-            // A rule that is also a property of the model is listed already.
+            // A "monitor" is a property that is checked during a step, and not after it.
+            Catalog.Property property =
+                    new Catalog.Property(rule.name(), /* kind= */ "monitor", rule.sentence(), rule.onKernels());
+            // If the model checks this rule too, keep the entry from the loop above.
             byName.putIfAbsent(rule.name(), new CheckedProperty(property, /* isCheckedInModel= */ false));
         }
         return Catalog.ofItems(List.copyOf(byName.values()), CheckedProperty::lines, CheckedProperty::json);
     }
 
-    /** The promises of Linux's MTE ABI, each with how far it is checked, and after them the rules for page tables. */
+    /**
+     * The promises that Linux's MTE ABI makes to programs, followed by the rules for page tables. Each entry names a
+     * {@code bug}: a deliberate kernel bug that breaks the promise or rule, and so shows that the check works.
+     */
     static Catalog promises() {
         Catalog rules = Catalog.ofItems(
                 RuleRow.ALL,
@@ -51,9 +56,11 @@ final class LinuxLists {
     }
 
     private static List<String> promiseLines(Promise promise) {
+        // rule() names the rule of the specification that checks the promise. It is empty if there is none.
         boolean isChecked = !promise.rule().isEmpty();
         String check = isChecked ? String.format("%-18s %s", promise.rule(), promise.bug()) : "NOT CHECKED";
         List<String> parts = new ArrayList<>();
+        // The first part is the entry's heading.
         parts.add(String.format("%-16s %s", promise.name(), check));
         parts.add(promise.text());
         String uncheckedPart = promise.gap();
@@ -71,13 +78,11 @@ final class LinuxLists {
     static Catalog kernels(KernelCache cache) {
         try {
             List<KernelImage> kernels = cache.kernels();
-            return new Catalog(
-                    kernels.isEmpty()
-                            ? List.of("no kernel in " + cache.root() + "; pagetwin linux setup gets some")
-                            : kernels.stream()
-                                    .map(kernel -> kernelLine(cache, kernel))
-                                    .toList(),
-                    kernels.stream().map(KernelImage::name).toList());
+            List<String> lines = kernels.isEmpty()
+                    ? List.of("no kernel in " + cache.root() + "; pagetwin linux setup gets some")
+                    : kernels.stream().map(kernel -> kernelLine(cache, kernel)).toList();
+            List<String> names = kernels.stream().map(KernelImage::name).toList();
+            return new Catalog(lines, /* json= */ names);
         } catch (SetupException e) {
             throw new BadInput("list kernels: " + e.getMessage());
         }
@@ -87,14 +92,14 @@ final class LinuxLists {
     static Catalog builds(KernelCache cache) {
         BuildCache builds = new BuildCache(cache.root());
         List<BuildCache.Entry> entries = builds.list();
-        return entries.isEmpty()
-                ? new Catalog(List.of("no build in " + builds.root()), List.of())
-                : Catalog.ofItems(
-                        entries,
-                        entry -> List.of(
-                                entry.directory().toString(),
-                                Directories.megabytes(entry.bytes()) + ", " + entry.description()),
-                        BuildJson::of);
+        if (entries.isEmpty()) {
+            return new Catalog(List.of("no build in " + builds.root()), /* json= */ List.of());
+        }
+        return Catalog.ofItems(entries, LinuxLists::buildLines, BuildJson::of);
+    }
+
+    private static List<String> buildLines(BuildCache.Entry build) {
+        return List.of(build.directory().toString(), Directories.megabytes(build.bytes()) + ", " + build.description());
     }
 
     private static String kernelLine(KernelCache cache, KernelImage kernel) {

@@ -102,7 +102,7 @@ final class LinuxOptions {
         }
         Output.checkWritableFile("--lcov", lcov);
         DebugOptions debugOptions = debugOptions();
-        // The options that a command needs to get the same kernel again.
+        // A report prints these options in its replay command, so that the command builds the same kernel again.
         String replayOptions = KernelOptions.shellOption("--tree", tree)
                 + KernelOptions.shellOption("--patch", patch)
                 + KernelOptions.shellOption("--config", config)
@@ -114,7 +114,7 @@ final class LinuxOptions {
                 patch == null ? null : patch.toString(),
                 config,
                 debugOptions,
-                !noLockdep,
+                /* addLockdep= */ !noLockdep,
                 kernel.kernelParameters(),
                 kernel.settings(),
                 replayOptions.strip(),

@@ -63,11 +63,13 @@ final class ListCommand extends Command {
         if (!list.equals("calls") && !word.isEmpty()) {
             throw new BadInput(word + ": has no effect with list " + list);
         }
-        if (!list.equals("states") || !kernel.isKernelGiven()) {
+        boolean bootsKernel = list.equals("states") && kernel.isKernelGiven();
+        if (!bootsKernel) {
             rejectOptions("without list states --kernel", "--kernel", "--modules", "--append", "--set");
             rejectOptions("without list states --kernel", "--mirror", "--allow-expired", "--no-sandbox");
         }
-        if (!list.equals("kernels") && !kernel.isKernelGiven() && !list.equals("builds")) {
+        boolean usesCache = list.equals("kernels") || list.equals("builds") || kernel.isKernelGiven();
+        if (!usesCache) {
             rejectOptions("with list " + list, "--cache");
         }
         Catalog catalog = switch (list) {
@@ -84,7 +86,10 @@ final class ListCommand extends Command {
         return ExitCode.PASS;
     }
 
-    /** Boots the kernel of {@code --kernel}, and counts how often each value of the start states arises on it. */
+    /**
+     * Boots the kernel of {@code --kernel}, and sets up start states on it. A start state is a folio in a given
+     * condition, described by values such as {@code backing=shared}. The list says how often each value arose.
+     */
     private Catalog observedStates() {
         try (ProgressReporter progress = progressReporter("list");
                 Runner runner =

@@ -61,6 +61,7 @@ final class ReplayCommand extends TargetCommand {
                     "With --source: directory for the counterexample of a step file that fails. Default: the current one.")
     private @Nullable Path out;
 
+    /** Whether the arguments, with directories expanded, name exactly one file. */
     private boolean hasOneFile;
 
     @Mixin
@@ -79,6 +80,7 @@ final class ReplayCommand extends TargetCommand {
     @Override
     public Integer call() {
         target.chooseTarget(this);
+        // The files may concern only a small part of a patch, so by default they need not cover its changed lines.
         target.acceptAnyCoverage(this);
         List<Path> inputs = CexFiles.expandToFiles(files);
         hasOneFile = inputs.size() == 1;
@@ -117,7 +119,7 @@ final class ReplayCommand extends TargetCommand {
     }
 
     /** Validates {@code --gdb} and its options for this number of input files, and returns the request. */
-    private DebugRequest debugRequest(int inputs) {
+    private DebugRequest debugRequest(int fileCount) {
         if (!target.bootsKernel()) {
             rejectOptions("unless a kernel is booted", "--gdb");
         }
@@ -125,8 +127,8 @@ final class ReplayCommand extends TargetCommand {
             rejectOptions("without --gdb", "--before", "--debug-info");
             return DebugRequest.NONE;
         }
-        if (inputs != 1) {
-            throw new BadInput("--gdb: takes one counterexample, not " + inputs);
+        if (fileCount != 1) {
+            throw new BadInput("--gdb: takes one counterexample, not " + fileCount);
         }
         if (target.sources().treeToBuild() == null) {
             rejectOptions("unless --tree builds a kernel", "--debug-info");
@@ -138,9 +140,10 @@ final class ReplayCommand extends TargetCommand {
                 }));
     }
 
+    /** Whether the output has a line for the result of each file. */
     @Override
     protected boolean listsEveryTest() {
-        // --quiet turns the listing on, because a quiet listing shows just the failures.
+        // With --quiet, the lines of passing files are filtered out later. So true then prints just the failures.
         return hasOneFile || verbose || target.bootsKernel() || root().quiet();
     }
 }

@@ -41,7 +41,7 @@ final class Rerun {
 
     private Rerun() {}
 
-    /** The version of pagetwin, and the command with those of its options that matter. */
+    /** Returns two lines: the command with the options that affect its result, and the version of pagetwin. */
     static List<String> lines(Command command) {
         CommandLine.ParseResult given = command.commandLine().getParseResult();
         StringBuilder line = new StringBuilder(given.commandSpec().qualifiedName());
@@ -50,9 +50,10 @@ final class Rerun {
                 line.append(optionAsTyped(name, given.matchedOption(name)));
             }
         }
+        // The compiler matters only if pagetwin builds the kernel. It may also have been chosen in the environment.
         if (!given.hasMatchedOption("--kernel")) {
-            line.append(KernelOptions.shellOption(
-                    "--llvm", LinuxOptions.llvmValue(given.<@Nullable String>matchedOptionValue("--llvm", null))));
+            String llvmOption = given.<@Nullable String>matchedOptionValue("--llvm", /* defaultValue= */ null);
+            line.append(KernelOptions.shellOption("--llvm", LinuxOptions.llvmValue(llvmOption)));
         }
         return List.of(line.toString(), "with " + Pagetwin.Version.name());
     }

@@ -71,6 +71,7 @@ final class RunCommand extends TargetCommand {
     @Mixin
     private TargetOptions target = new TargetOptions();
 
+    /** The designs (implementations that run on the model) to test. Each gets a column in the table of outcomes. */
     @Mixin
     private ColumnOptions columns = new ColumnOptions();
 
@@ -89,7 +90,8 @@ final class RunCommand extends TargetCommand {
                 return runner.run(files);
             }
             runner.prepareToWatch();
-            return new Watch(this, runner::run, runner::close).follow(target.inputsToWatch(files));
+            Watch watcher = new Watch(this, runner::run, runner::close);
+            return watcher.follow(target.inputsToWatch(files));
         }
     }
 

@@ -77,6 +77,7 @@ final class SetupCommand extends Command {
     @Mixin
     private SetupOptions host = new SetupOptions();
 
+    /** Null without {@code --kconfig}, and empty if the option has no FILE. */
     @Option(
             names = "--kconfig",
             paramLabel = "FILE",
@@ -130,8 +131,9 @@ final class SetupCommand extends Command {
             // With --tree, only the tools are fetched here, and no kernel image.
             fetcher.run(treeDirectory == null ? wanted : List.of(), qemu);
             if (treeDirectory != null) {
-                String version = setup.sources(
-                        kernels.isEmpty() ? DEFAULT_TREE_VERSION : kernels.get(0), treeDirectory, List.of());
+                String wantedVersion = kernels.isEmpty() ? DEFAULT_TREE_VERSION : kernels.get(0);
+                // An empty list of directories unpacks the whole tree.
+                String version = setup.sources(wantedVersion, treeDirectory, /* directories= */ List.of());
                 printLine("tree: Debian's Linux " + version + " is in " + treeDirectory);
             }
         } catch (SetupException e) {

@@ -82,6 +82,7 @@ final class ShowCommand extends Command {
     public Integer call() {
         if (outputs.serves()) {
             rejectOptions("with --serve", "--c");
+            // On the page, the user can take single steps of the model, or whole system calls (WholeCalls).
             return outputs.serve(
                     this, selectedDesign(), design -> WholeCalls.opening(file, design, comparison.of(design)));
         }
@@ -90,10 +91,11 @@ final class ShowCommand extends Command {
             throw new BadInput(given + ": a litmus test needs --serve; pagetwin linux run prints its outcomes");
         }
         CexFiles.Input input = CexFiles.readUnparsed(given);
-        StepShow steps = outputs.of(this);
+        StepShow printer = outputs.of(this);
         Output.checkWritableFile("--c", reproducerFile);
+        // Null if the file holds steps of the model, and not system calls.
         KernelCex kernelCex = KernelMail.find(input.name(), input.bytes());
-        return kernelCex == null ? showSteps(given, input, steps) : showCalls(kernelCex, steps);
+        return kernelCex == null ? showSteps(given, input, printer) : showCalls(kernelCex, printer);
     }
 
     /** The design that the options name, from C files or in Java; null if they name none. */
@@ -102,29 +104,31 @@ final class ShowCommand extends Command {
         return compiled == null ? designs.loadIfSelected() : compiled;
     }
 
-    /** Shows a counterexample of the model. If only a C program is wanted, its steps are not run. */
-    private int showSteps(Path given, CexFiles.Input input, StepShow steps) {
-        boolean onlyReproducer = reproducerFile != null && !outputs.writesFiles();
-        if (onlyReproducer || !steps.usesDesign(input)) {
+    /** Shows a counterexample of the model. The "reproducer" is the C program that {@code --c} writes. */
+    private int showSteps(Path given, CexFiles.Input input, StepShow printer) {
+        boolean reproducerIsOnlyOutputFile = reproducerFile != null && !outputs.writesFiles();
+        boolean runsSteps = !reproducerIsOnlyOutputFile && printer.usesDesign(input);
+        if (!runsSteps) {
             rejectOptions("with --json, --quiet or --c, which do not run the steps", DESIGN_OPTIONS);
         }
         // Translate first, so that steps without a C translation are rejected before anything is printed.
         String source = reproducerFile == null ? "" : reproducerSource(input.parseSteps());
-        if (!onlyReproducer || outputs.json()) {
+        // --c replaces the usual text output, but not the output of --json.
+        if (!reproducerIsOnlyOutputFile || outputs.json()) {
             Design design = selectedDesign();
-            steps.show(given, input, design, comparison.of(design));
+            printer.show(given, input, design, comparison.of(design));
         }
-        steps.writeIfRequested(reproducerFile, () -> source);
+        printer.writeIfRequested(reproducerFile, () -> source);
         return ExitCode.PASS;
     }
 
-    /** Shows a counterexample of a kernel. Nothing is run, and {@code writer} only writes the output files. */
-    private int showCalls(KernelCex cex, StepShow writer) {
+    /** Shows a counterexample of a kernel. Nothing is run, and {@code printer} only writes the output files. */
+    private int showCalls(KernelCex cex, StepShow printer) {
         String mode = "on a counterexample of system calls";
         rejectOptions(mode, "--itf");
         rejectOptions(mode, DESIGN_OPTIONS);
-        writer.writeIfRequested(outputs.html(), () -> KernelCexPage.html(cex));
-        writer.writeIfRequested(reproducerFile, () -> CReproducer.of(cex));
+        printer.writeIfRequested(outputs.html(), () -> KernelCexPage.html(cex));
+        printer.writeIfRequested(reproducerFile, () -> CReproducer.of(cex));
         if (outputs.json()) {
             printJson(KernelCexJson.of(cex));
         } else if (outputs.html() == null && reproducerFile == null) {

@@ -55,6 +55,7 @@ final class SourceOptions {
                     + "standard input. Default: the tree's uncommitted changes.")
     private @Nullable Path patch;
 
+    /** The command that has these options. picocli sets this field, which is used to print to the command's stderr. */
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
@@ -111,15 +112,16 @@ final class SourceOptions {
      * Compiles the C files, once.
      *
      * @throws BadInput if they do not compile
-     * @throws Unsupported if they need something that the stubs lack
+     * @throws Unsupported if they need something that pagetwin's stubs of the kernel headers lack
      */
     SourceDesign compileDesign() {
         try {
             SourceDesign loaded = compiled;
             if (loaded == null) {
                 Path series = patch;
+                // The third argument applies the patch. SourceDesign calls it with the top directory of the tree.
                 loaded = SourceDesign.of(new SourceDesign.Request(
-                        sources, tree, series == null ? null : top -> patchedFiles(top, series), includes));
+                        sources, tree, series == null ? null : treeTop -> patchedFiles(treeTop, series), includes));
                 compiled = loaded;
             }
             return loaded;

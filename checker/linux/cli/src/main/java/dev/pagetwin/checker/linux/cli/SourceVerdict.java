@@ -22,21 +22,25 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * Runs {@code check}, {@code replay} or {@code explore} on kernel C files that were compiled to run on the model, and
- * gives the verdict.
+ * Runs {@code check}, {@code replay} or {@code explore} on single C files of the kernel, and decides whether they pass.
+ * The files have been compiled into a <em>design</em>, an implementation that runs on pagetwin's model.
  *
  * <p>If the files are patched, the verdict is about the patch alone. The <em>base</em> is the same files without the
- * patch. A failure that the base has too is <em>inherited</em> (see {@link InheritedFailures}):
- * {@link PatchedSourceReport} names it, but it does not fail the run.
+ * patch. A failure that the base has too is <em>inherited</em> (see {@link InheritedFailures}). The report names an
+ * inherited failure, but the run still passes.
  */
 final class SourceVerdict {
     private final SourceDesign design;
+
+    /** How strictly the design is compared with the specification. */
     private final Compare compare;
+
     private final RunContext context;
     private final PatchedSourceReport report;
 
     private List<String> reviewNotes = List.of();
 
+    /** Treats the files as patched if the design has a base. {@code inheritedFailures()} is null if it has none. */
     SourceVerdict(SourceDesign design, Compare compare, RunContext context) {
         this(
                 design,
@@ -45,7 +49,10 @@ final class SourceVerdict {
                 design.inheritedFailures() == null ? PatchedSourceReport.UNPATCHED : "only with the patch: ");
     }
 
-    /** @param signaturePrefix see {@link PatchedSourceReport} */
+    /**
+     * @param signaturePrefix is put before the signature of each failure. A signature is the line of text by which the
+     *     user's {@code --baseline} file can list a failure as accepted
+     */
     SourceVerdict(SourceDesign design, Compare compare, RunContext context, String signaturePrefix) {
         this.design = design;
         this.compare = compare;
@@ -71,7 +78,10 @@ final class SourceVerdict {
         return result;
     }
 
-    /** Whether the base has this failure too, or the {@code --baseline} file accepts it. The answer is recorded. */
+    /**
+     * Whether the failure is inherited, or is accepted by the {@code --baseline} file. If so, the failure is also
+     * recorded for the report.
+     */
     private boolean isInheritedOrAccepted(SourceDesign tested, RandomSearch.FailingRun found) {
         InheritedFailures inherited = tested.inheritedFailures();
         if (inherited != null
@@ -86,6 +96,7 @@ final class SourceVerdict {
         return isAccepted;
     }
 
+    /** {@code tested} may be a copy of {@link #design} with its own inherited failures. The report names both sets. */
     private int countSummaryLinesOnInheritedFailures(SourceDesign tested) {
         Set<String> names = new TreeSet<>(inheritedFailureNames(design));
         names.addAll(inheritedFailureNames(tested));
@@ -98,8 +109,8 @@ final class SourceVerdict {
     }
 
     /**
-     * The hardware rules that the last {@link #check} found broken, but that do not fail it. Each note asks a person to
-     * review the code.
+     * Notes on the advisory rules that the code broke in the last {@link #check}. Breaking such a rule does not fail
+     * the check, but a person should review the code.
      */
     List<String> reviewNotes() {
         return reviewNotes;
@@ -118,9 +129,11 @@ final class SourceVerdict {
      * Runs an exhaustive search. This kind of search stops at its first failure, so an inherited failure makes it
      * INCONCLUSIVE.
      *
-     * @param search runs the search, and passes its failure to the given writer
+     * @param search runs the search. If it finds a failure, it calls the given writer, which normally saves the
+     *     counterexample and returns the FAIL result
      */
     RunResult explore(Function<FailureWriter, RunResult> search) {
+        // Stays empty, unless the writer below is given an inherited failure.
         List<TestResult> inconclusive = new ArrayList<>();
         FailureWriter writeUnlessInherited = (counterexample, failingDesign, notes) -> {
             Run replay = Run.of(counterexample.bounds(), failingDesign, counterexample.compare(), counterexample.ops());
@@ -150,7 +163,8 @@ final class SourceVerdict {
         if (!report.isOfPatchedFiles()) {
             return result;
         }
-        // There is no base if the patch adds all the files. After a new failure, inherited failures are not listed.
+        // "inherited" is null if the patch adds all the files, since there is no base then. If the command has found a
+        // new failure, the report leaves the inherited failures out.
         InheritedFailures inherited = design.inheritedFailures();
         if (inherited == null || result.hasFailed()) {
             return report.complete(result, /* undecided= */ List.of(), /* inheritedNames= */ Set.of());
@@ -163,8 +177,8 @@ final class SourceVerdict {
     }
 
     /**
-     * Runs a command a second time, because the base leaks. A leak ends each test that meets it, so the first run may
-     * have missed bugs of the patch that come later in those tests.
+     * Runs a command a second time, with the checks for memory leaks switched off. This is needed if the base leaks.
+     * Each test stops at its first failure, so in the first run the leak may have hidden later bugs of the patch.
      *
      * @param inheritedNames the inherited failures of the first run, to which this method adds
      */
@@ -183,6 +197,7 @@ final class SourceVerdict {
         return report.complete(result, undecided, inheritedNames);
     }
 
+    /** An INCONCLUSIVE result. Each reason describes a gap in what was tested. */
     private static TestResult inconclusiveResult(String testName, List<String> reasons) {
         return ModelVerdicts.judge(new Gaps(testName, reasons));
     }

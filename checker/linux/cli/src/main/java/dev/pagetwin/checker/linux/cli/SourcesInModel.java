@@ -32,16 +32,17 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The first stage of {@code linux check --tree}. A few kernel C files ({@link KernelSource}) can be compiled against
- * stub headers, and run on pagetwin's model without a kernel. If a patch series changes one of these files, this class
- * tests the file as {@code linux check --source --patch} would:
+ * Tests single C files of a patch series on pagetwin's model, as the first stage of {@code linux check --tree}. This
+ * needs no kernel build, but works only for the few files in {@link KernelSource}. They are compiled against
+ * <em>stubs</em>, pagetwin's replacements for most kernel headers. For each such file that the series affects,
+ * {@link #check} does this:
  *
  * <ol>
- *   <li>Copy the file and its headers, as they are before the series, to a temporary directory.
- *   <li>Compile them with and without the series.
+ *   <li>Copy the unpatched file and its own headers to a temporary directory.
+ *   <li>Compile them twice, with and without the series. The result is a {@link SourceDesign}.
  *   <li>Run a random search, in which {@link SourceVerdict} ignores the failures that both versions have.
- *   <li>If the search fails, but the series also changes a header that a stub replaces, the result is only
- *       INCONCLUSIVE.
+ *   <li>If the search fails, check whether the series also changes a header that a stub replaces. If so, report
+ *       INCONCLUSIVE instead of FAIL.
  * </ol>
  *
  * @param patch the value of {@code --patch}, for the replay command
@@ -126,8 +127,10 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
 
     /** Writes a file of the tree to {@code copy}, as it is before the series. Writes nothing if it did not exist. */
     private static void writeUnpatchedFile(String name, Path tree, Series series, Path copy) throws IOException {
+        // resolveSibling(".") is the directory that will hold the copy.
         Files.createDirectories(copy.resolveSibling("."));
-        // The series has the unpatched text only of the files in which the user's tree differs from it.
+        // series.base() holds only the files whose unpatched text differs from the user's tree. For any other file,
+        // the entry is null, and the file in the tree is the unpatched version.
         Overlay.Entry unpatched = series.base().files().get(name);
         if (unpatched == null && Files.exists(tree.resolve(name))) {
             Files.copy(tree.resolve(name), copy);
@@ -137,7 +140,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
     }
 
     /**
-     * Returns the headers that the series changes and the file may use, but that the model replaces by stubs. The file
+     * Returns the changed headers that the file may use, but that were replaced by stubs when it was compiled. The file
      * may use any header of its architecture, and any header that it names in an {@code #include}.
      */
     private static List<String> changedHeadersWithStubs(KernelSource source, Series series, Path baseDirectory) {
@@ -177,8 +180,9 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
     }
 
     /**
-     * The options of {@code linux replay} that compile the patched file from the user's tree. That tree may be before
-     * the series, after it, or somewhere else; in the last case the text asks the user to apply the series.
+     * The options for the {@code linux replay} command that a failure's report prints. They compile the patched file
+     * from the user's tree. If that tree is the unpatched kernel, they include {@code --patch}. If it is neither the
+     * unpatched nor the patched kernel, the text ends by asking the user to apply the series.
      */
     private String replayOptions(KernelSource source, Path tree, Series series) {
         String options = " --source " + String.join(",", source.files()) + KernelOptions.shellOption("--tree", tree);
@@ -196,11 +200,14 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
             KernelSource source, SourceDesign design, String replayOptions, RunContext context) {
         String file = Directories.name(Path.of(source.path()));
         String name = file + " in the model";
-        SourceVerdict verdict = new SourceVerdict(design, Compare.REFINEMENT, context, name + ": ");
+        SourceVerdict verdict =
+                new SourceVerdict(design, Compare.REFINEMENT, context, /* signaturePrefix= */ name + ": ");
         RunResult result = verdict.check(RandomCheck.Settings.DEFAULT);
-        // Each result gets the file's name, and keeps its signature.
+        // Put the file's name into the name and title of each result. The signature, which identifies a failure in the
+        // user's --baseline file, has the prefix already and stays as it is.
         List<TestResult> tests = result.tests().stream()
-                .map(test -> test.withName(name).withSignature(test.signature(), name + ": " + test.message()))
+                .map(test ->
+                        test.withName(name).withSignature(test.signature(), /* title= */ name + ": " + test.message()))
                 .toList();
         if (tests.stream().anyMatch(context::failsRun)) {
             return new RunResult(
