@@ -10,14 +10,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import run.endive.runtime.Memory;
 
 /**
- * Lets the C code in a {@link TagSandbox} read, write and lock the MTE tags of the model's pages. This class also holds
- * the tags of the checker's two scratch pages, {@link HookFolio#FILL_PFN} and {@link HookFolio#PEEK_PFN}.
+ * Lets the user's C code, which runs in a {@link TagSandbox}, read, write and lock the MTE tags of the model's pages.
  *
- * <p>A page of the model has only a few granules (the units that carry one tag), but the C code sees a page of full
- * size. {@link TagScaling} converts between the two.
+ * <p>A page of the model may have only a few granules (the units that carry one tag), but the C code sees a page of
+ * full size. Each granule of the model then stands for several granules in C. {@link TagScaling} converts between the
+ * two.
+ *
+ * <p>This class also holds the tags of two <em>scratch pages</em>, which are not in the model. The checker uses them to
+ * reach the tags that the C code has saved for a swap slot:
+ *
+ * <ul>
+ *   <li>To set a slot's saved tags, it has the C code save the <em>fill page</em>, {@link HookFolio#FILL_PFN}.
+ *   <li>To read them, it has the C code restore them to the <em>peek page</em>, {@link HookFolio#PEEK_PFN}.
+ * </ul>
  */
 final class PageTagsForC {
-    /** The bytes that the tags of a 4K page take. Kernel code expects no smaller page. */
+    /** The size of a 4K page's tags, in bytes. Kernel code expects pages of at least 4K. */
     static final int MIN_TAG_BYTES = 128;
 
     /** The model's pages, flags and PTEs. */
@@ -29,13 +37,13 @@ final class PageTagsForC {
     /** A buffer for the tags of one page as the C code sees it. */
     private final byte[] fullPageTags;
 
-    /** The tags of the page {@link HookFolio#FILL_PFN}. */
+    /** The tags of the fill page. */
     private final byte[] fillTags;
 
-    /** The tags of the page {@link HookFolio#PEEK_PFN}. */
+    /** The tags of the peek page. */
     private final byte[] peekedTags;
 
-    /** Whether the C code has restored tags to {@link HookFolio#PEEK_PFN} since {@link #beginPeek}. */
+    /** Whether the C code has restored tags to the peek page since {@link #beginPeek}. */
     private boolean peekFoundTags;
 
     /** Pages with PG_mte_lock taken but PG_mte_tagged not yet set. */
@@ -49,7 +57,7 @@ final class PageTagsForC {
         this.fullPageTags = new byte[fullPageTagBytes(env.geometry())];
     }
 
-    /** The bytes that the tags of one page take in the C code. */
+    /** The size of one page's tags as the C code sees them, in bytes. */
     static int fullPageTagBytes(Geometry geometry) {
         return Math.max(MIN_TAG_BYTES, geometry.tagBytes());
     }
@@ -133,7 +141,7 @@ final class PageTagsForC {
         peekFoundTags = false;
     }
 
-    /** The tags that were restored to {@link HookFolio#PEEK_PFN} since {@link #beginPeek}, or null if none were. */
+    /** The tags that were restored to the peek page since {@link #beginPeek}, or null if none were. */
     byte @Nullable [] peekedTags() {
         return peekFoundTags ? peekedTags.clone() : null;
     }

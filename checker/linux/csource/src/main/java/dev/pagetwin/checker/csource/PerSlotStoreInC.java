@@ -21,13 +21,16 @@ import java.util.Random;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A tag store in C whose snapshot is just the saved tags of each swap slot, instead of the whole C heap.
+ * Runs the user's C code that keeps the tags of swapped-out pages, as {@link StoreInC} does, but with smaller
+ * snapshots.
  *
- * <p>This small snapshot allows symmetry reduction: a search treats states as equal if they differ only in the
- * numbering of slots. Loading a snapshot resets the C code and saves each slot's tags again.
+ * <p>A search takes snapshots so that it can return to earlier states. The superclass copies the whole C heap. This
+ * class records only the saved tags of each swap slot. To load a snapshot, it resets the C code and has it save each
+ * slot's tags again. Such snapshots allow symmetry reduction: the search treats states as equal if they differ only in
+ * the numbering of slots.
  *
- * <p>This is sound only if the saved tags determine all of the C state. {@link #passesTrial} tests that beforehand, and
- * every snapshot verifies it.
+ * <p>This is sound only if the saved tags determine all of the C state. {@link #passesTrial} tests that before the
+ * search, and {@link #save} checks it again for every snapshot.
  */
 final class PerSlotStoreInC extends StoreInC {
     private static final int TRIAL_STEPS = 300;
@@ -39,17 +42,22 @@ final class PerSlotStoreInC extends StoreInC {
         super(compiler);
     }
 
-    /** Runs a short random test of whether the store's only state is the saved tags of each slot. */
+    /**
+     * Runs a short random test of whether the C state can always be rebuilt from the saved tags of each slot.
+     */
     static boolean passesTrial(SourceCompiler compiler) {
+        // Take the machine size (processes, pages, slots) of a predefined test configuration.
         Bounds bounds = Presets.family("fork+swapoff").get(0).bounds();
         PerSlotStoreInC store = new PerSlotStoreInC(compiler);
+        // Run the specification beside the Java implementation, with the C code as its tag store.
         Twin twin = new Twin(bounds, Reference.boot(bounds, store, Paths.REFERENCE), Compare.STATE, RunObserver.NONE);
         Random random = new Random(1);
         for (int i = 0; i < TRIAL_STEPS; i++) {
             List<Op> enabled = Ops.enabled(twin.machine());
             Divergence divergence = twin.step(enabled.get(random.nextInt(enabled.size())));
             if (divergence != null) {
-                // A failure ends the trial. The store fits as far as it was tested, unless the C code crashed.
+                // The step has failed, so the test cannot go on. The earlier steps showed no other C state. Count that
+                // as a pass, unless the failure is a crash.
                 return divergence.failure() != FailureClass.CRASH;
             }
             if (!store.hasOnlySavedTags()) {
@@ -75,6 +83,7 @@ final class PerSlotStoreInC extends StoreInC {
 
     /** Whether the C state can be rebuilt from the saved tags alone. Leaves the state as it was. */
     private boolean hasOnlySavedTags() {
+        // calls() is the superclass's bridge to the C code. Its snapshot() covers the whole C state.
         long[] actualState = calls().snapshot();
         try {
             calls().rebuildFrom(allSavedTags());

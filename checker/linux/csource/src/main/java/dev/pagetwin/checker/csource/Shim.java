@@ -9,14 +9,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The environment that lets one kind of kernel file compile and run without the rest of the kernel.
  *
- * <p>A shim has stub headers that replace the kernel's, and export wrappers ({@code exports.c}) through which Java
- * calls the file's functions. Both are resources in the directory of the shim's name. {@link #forFileDefining} picks
- * the shim for a file by the functions that the file defines.
+ * <p>A shim has stub headers that replace the kernel's. It also has small C wrappers, in {@code exports.c}, through
+ * which Java calls the file's functions. These files are resources, in a directory named after the shim. {@link
+ * #forFileDefining} picks the shim for a kernel file by the functions that the file defines.
  */
 enum Shim {
-    /** Tags in memory and of swapped-out pages: {@code mteswap.c}, {@code copypage.c}, {@code kernel/mte.c}. */
+    /** arm64's MTE tags, in RAM and in swap: {@code mteswap.c}, {@code copypage.c} and {@code kernel/mte.c}. */
     TAGS(
-            /* sources= */ List.of("exports.c", "xarray.c"),
+            /* supportFiles= */ List.of("exports.c", "xarray.c"),
             /* entryPoints= */ List.of(
                     "arch_prepare_to_swap",
                     "arch_swap_restore",
@@ -26,22 +26,22 @@ enum Shim {
                     "copy_highpage",
                     "mte_sync_tags"),
             TagSandbox.knownImports(),
-            /* headers= */ List.of(),
-            /* options= */ List.of("-DCONFIG_ARM64", "-DCONFIG_ARM64_MTE", "-DCONFIG_MMU", "-DCONFIG_SWAP")),
+            /* treeHeaders= */ List.of(),
+            /* compilerOptions= */ List.of("-DCONFIG_ARM64", "-DCONFIG_ARM64_MTE", "-DCONFIG_MMU", "-DCONFIG_SWAP")),
 
-    /** contpte: {@code contpte.c}, with the tree's own page table headers. */
+    /** arm64's page tables: {@code contpte.c}, with the real page table headers of the kernel tree. */
     TABLES(
-            /* sources= */ List.of("exports.c", "flags.c", "mprotect.c"),
+            /* supportFiles= */ List.of("exports.c", "flags.c", "mprotect.c"),
             /* entryPoints= */ List.of("contpte_ptep_get"),
             TableImports.knownImports(),
-            /* headers= */ List.of(
+            /* treeHeaders= */ List.of(
                     "arch/arm64/include/asm/pgtable.h", "arch/arm64/include/asm/pgtable-hwdef.h",
                     "arch/arm64/include/asm/pgtable-prot.h", "arch/arm64/include/asm/pgtable-types.h",
                     "include/asm-generic/pgtable-nop4d.h", "include/asm-generic/pgtable-nopud.h",
                     "include/asm-generic/pgtable-nopmd.h", "include/linux/compiler_attributes.h"),
-            List.of(
-                    // A simulated second CPU may enter the C code at any access to a PTE. Its call uses the stack below
-                    // the stack pointer, so that area must not hold live data.
+            /* compilerOptions= */ List.of(
+                    // A simulated second CPU may call into the C code at any access to a PTE. That nested call
+                    // overwrites the memory below the stack pointer, so the compiler must keep no data there.
                     "-mno-red-zone",
                     "-DCONFIG_ARM64_HW_AFDBM",
                     "-DCONFIG_PGTABLE_LEVELS=4",
@@ -56,11 +56,11 @@ enum Shim {
 
     /** SPARC ADI's tag store: {@code adi_64.c}, without its hypervisor calls. */
     ADI(
-            /* sources= */ List.of("exports.c"),
+            /* supportFiles= */ List.of("exports.c"),
             /* entryPoints= */ List.of("adi_save_tags", "adi_restore_tags"),
             AdiSandbox.knownImports(),
-            /* headers= */ List.of("arch/sparc/include/asm/adi_64.h", "arch/sparc/include/asm/mmu_64.h"),
-            /* options= */ List.of());
+            /* treeHeaders= */ List.of("arch/sparc/include/asm/adi_64.h", "arch/sparc/include/asm/mmu_64.h"),
+            /* compilerOptions= */ List.of());
 
     private final List<String> supportFiles;
     private final List<String> entryPoints;
@@ -69,19 +69,19 @@ enum Shim {
     private final List<String> compilerOptions;
 
     Shim(
-            List<String> sources,
+            List<String> supportFiles,
             List<String> entryPoints,
             Set<String> knownImports,
-            List<String> headers,
-            List<String> options) {
-        this.supportFiles = sources;
+            List<String> treeHeaders,
+            List<String> compilerOptions) {
+        this.supportFiles = supportFiles;
         this.entryPoints = entryPoints;
         this.knownImports = knownImports;
-        this.treeHeaders = headers;
-        this.compilerOptions = options;
+        this.treeHeaders = treeHeaders;
+        this.compilerOptions = compilerOptions;
     }
 
-    /** Support files compiled with the kernel's files. */
+    /** The shim's own C files, which are compiled together with the kernel's files. */
     List<String> supportFiles() {
         return supportFiles;
     }
@@ -117,13 +117,15 @@ enum Shim {
     }
 
     /**
-     * Returns the compiler defines that tell the export wrappers which functions exist, and in which variant.
+     * Returns the compiler defines that tell the wrappers in {@code exports.c} which functions the kernel's files
+     * define. Signatures differ between kernel versions, so some defines tell the signature too.
      *
      * <ul>
-     *   <li>{@code HAS_name}: the function is defined.
-     *   <li>{@code RETURNS_name}: it returns a bool.
-     *   <li>{@code OLD_mte_sync_tags}: it also takes the old PTE.
-     *   <li>{@code SINGLE_mte_sync_tags}: it takes a PTE without a count.
+     *   <li>{@code HAS_name}: the function {@code name} is defined.
+     *   <li>{@code HAS_SWAP_HOOK}: a function that satisfies {@link #isSwapHook} is defined.
+     *   <li>{@code RETURNS_name}: the function {@code name} returns a bool.
+     *   <li>{@code OLD_mte_sync_tags}: {@code mte_sync_tags} takes the old PTE as well as the new PTE.
+     *   <li>{@code SINGLE_mte_sync_tags}: {@code mte_sync_tags} takes just one PTE, and no count of pages.
      * </ul>
      *
      * @param functions the signatures of the defined functions, by name
@@ -154,7 +156,7 @@ enum Shim {
         return name.startsWith("arch_") && TAGS.entryPoints.contains(name);
     }
 
-    /** Whether the signature also takes the old PTE. */
+    /** Whether this signature of {@code mte_sync_tags} takes the old PTE as well as the new PTE. */
     static boolean hasOldPteArgument(String signature) {
         return EntryPoints.parameterTypes(signature).equals("pte_t, pte_t");
     }

@@ -18,16 +18,22 @@ import run.endive.runtime.Memory;
 import run.endive.wasm.types.MemoryLimits;
 
 /**
- * Compiles the kernel files of one {@link Shim}, and creates sandboxes that run them. {@link SourceDesign} has one
- * compiler for each kind of file.
+ * Compiles the user's kernel C files to WebAssembly, and creates sandboxes that run them. One compiler handles one kind
+ * of file, such as arm64's tag code. A {@link Shim} supplies the stub headers for that kind.
  *
- * <p>Sizes of the model, such as the page size, are compiler defines. So this class has {@link ModuleBuilder} build one
- * WebAssembly module for each list of defines, and caches the modules. Nothing is written to the kernel tree.
+ * <p>The sizes of the simulated machine, such as its page size, reach the C code as compiler defines. So each list of
+ * defines needs a WebAssembly module of its own. {@link ModuleBuilder} builds these modules, and this class caches
+ * them. Nothing is written to the kernel tree.
+ *
+ * <p>The compiled code reports what it runs, in two ways. It reports basic blocks to {@link SourceCoverage}, which
+ * finds untested code. On request it also reports single lines, which help to explain a failure: see {@link
+ * #traceLinesInto}.
  */
 final class SourceCompiler {
-    /** The result for a coverage probe whose block is now recorded. The probe then does not call Java again. */
+    /** Java's answer when the C code reports that a basic block has run: recorded, do not report this block again. */
     private static final long BLOCK_RECORDED = 1;
 
+    /** The other answer: report the block again the next time that it runs. */
     private static final long BLOCK_NOT_RECORDED = 0;
 
     private final SourceCoverage coverage;
@@ -45,7 +51,7 @@ final class SourceCompiler {
      *
      * @param directory a private build directory that outlives this compiler
      * @param sourceFiles the kernel files and any new headers
-     * @param includes the user's headers, which add to the stubs
+     * @param includes extra headers from the user, which define names that the stub headers lack
      * @param trees the kernel trees to search, in order, for headers that the shim needs
      */
     SourceCompiler(
@@ -63,7 +69,7 @@ final class SourceCompiler {
     }
 
     /**
-     * Compiles and links for one model configuration.
+     * Compiles and links the module for these defines, and caches it.
      *
      * @param defines such as {@code -DMTE_PAGE_TAG_STORAGE=128}
      */
@@ -107,7 +113,7 @@ final class SourceCompiler {
         WasmInstance[] created = new WasmInstance[1];
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>(importHandlers);
         handlers.put(ModuleLinker.COVERAGE_IMPORT, arguments -> {
-            // The checker's own calls, which only read the C state, do not count for coverage.
+            // Sometimes the checker calls the C code only to read its state. Such calls do not count for coverage.
             if (created[0].isInspecting()) {
                 return BLOCK_NOT_RECORDED;
             }
@@ -129,7 +135,7 @@ final class SourceCompiler {
         }
     }
 
-    /** The location and source text of a line that {@link #traceLinesInto} has recorded. */
+    /** The location and source text of the line that has bit {@code number} in the set of {@link #traceLinesInto}. */
     String describeLine(int number) {
         return sources.withSourceText(builder.locationOfLineProbe(number));
     }

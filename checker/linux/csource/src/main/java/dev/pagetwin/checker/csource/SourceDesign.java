@@ -26,19 +26,20 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A {@link Design}, that is, an implementation for the checker to test, made of the kernel's own C files.
+ * Lets pagetwin test the kernel's own C files, by presenting them as a {@link Design}: a variant of the Java
+ * implementation.
  *
- * <p>The files are compiled to WebAssembly, and their functions replace the matching parts of the Java reference
- * implementation. There are three kinds of file, each with a {@link Shim} and a compiler of its own: arm64's memory
- * tags, arm64's contpte page tables, and SPARC's ADI tags.
+ * <p>The files are compiled to WebAssembly. Their functions replace the matching parts of the <em>reference</em>, which
+ * is the unmodified Java implementation. There are three kinds of file: arm64's memory tags, arm64's contpte page
+ * tables, and SPARC's ADI tags. Each kind has its own stub headers (a {@link Shim}) and its own compiler.
  *
- * <p>With a patch, the files are compiled twice. This design runs the patched code. Its <em>base</em> runs the
- * unpatched code, which shows whether a failure is the patch's fault.
+ * <p>With a patch, the files are compiled twice. This design runs the patched code. A second design, the <em>base</em>,
+ * runs the unpatched code, and shows whether a failure is the patch's fault.
  */
 public final class SourceDesign implements Design {
     /**
-     * The most swap slots if C code stores the tags of swapped-out pages. More would be too slow, since the checker
-     * saves the whole C heap and reads each slot's tags after every call.
+     * The largest number of swap slots, if C code stores the tags of swapped-out pages. More would be too slow: after
+     * every call, the checker copies the whole C heap and reads each slot's tags.
      */
     private static final int MAX_SLOTS = 4096;
 
@@ -59,13 +60,13 @@ public final class SourceDesign implements Design {
 
     private final SourceCoverage coverage;
     private final Map<Shim, SourceCompiler> compilers;
-    /** Judges whether the base has a failure too; null if there is no base. */
+    /** Finds and remembers the failures that the base has too; null if there is no base. */
     private final @Nullable InheritedFailures inheritedFailures;
     /** Whether leaked memory fails a run. False in the result of {@link #ignoringLeaks}. */
     private boolean reportsLeaks = true;
-    /** The cached result of {@link #savesTagsBySlot}; null until it is first called. */
+    /** The cached result of {@link #savesTagsBySlot()}; null until that method is first called. */
     private volatile @Nullable Boolean savesTagsBySlot;
-    /** The cached result of {@link #cpus()}; null until it is first called. */
+    /** The cached result of {@link #cpus()}; null until that method is first called. */
     private volatile @Nullable List<Cpu> cpus;
 
     SourceDesign(
@@ -84,19 +85,19 @@ public final class SourceDesign implements Design {
     /**
      * The input to compile.
      *
-     * @param files such as {@code arch/arm64/mm/mteswap.c}, relative to the working directory or the tree; may be added
-     *     by the patch
-     * @param linux the kernel tree for headers, or null for the tree containing the first file
-     * @param patch a function that applies the patch to a tree. It maps the path of each patched file to the new text
-     *     (ISO 8859-1). Null if there is no patch
-     * @param includes the user's headers, with names that the stubs lack
+     * @param files such as {@code arch/arm64/mm/mteswap.c}, relative to the working directory or the kernel tree. A
+     *     file need not exist yet if the patch adds it
+     * @param linux the kernel tree that supplies headers, or null for the tree that contains the first file
+     * @param patch takes a kernel tree, and returns the new text (ISO 8859-1) of each file that the patch changes, by
+     *     path. Null if there is no patch
+     * @param includes extra headers from the user, which define names that the stub headers lack
      */
     public record Request(
             List<Path> files,
             @Nullable Path linux,
             @Nullable Function<Path, Map<String, String>> patch,
             List<Path> includes) {
-        /** A request without headers of the user. */
+        /** A request without extra headers. */
         public Request(List<Path> files, @Nullable Path linux, @Nullable Function<Path, Map<String, String>> patch) {
             this(files, linux, patch, List.of());
         }
@@ -122,7 +123,10 @@ public final class SourceDesign implements Design {
         return name;
     }
 
-    /** Adjusts the specification's options to the C code: SPARC saves tags at unmap, and arm64 at writeback. */
+    /**
+     * Adjusts the specification's options to the C code. SPARC saves a page's tags at unmap, and clears the tags of
+     * every page that it zeroes ({@code scrub}). arm64 saves tags at writeback, and does not scrub.
+     */
     @Override
     public Profile profile(Profile profile) {
         if (adiCompiler != null) {
@@ -131,6 +135,7 @@ public final class SourceDesign implements Design {
         return tagsCompiler == null ? profile : profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }
 
+    /** Why this design cannot run on a simulated machine of this size, or null if it can. */
     @Override
     public @Nullable String skipReason(Bounds bounds) {
         // Each page size above 4K needs a compilation of its own, so only powers of two are run.
@@ -140,17 +145,21 @@ public final class SourceDesign implements Design {
             return "no kernel has pages of this size";
         }
         boolean hasTagStoreInC = adiCompiler != null || (tagsCompiler != null && StoreInC.isDefinedBy(tagsCompiler));
+        // mms is the number of address spaces, and vas the number of virtual pages in each.
         int mostPagesInSwap = Math.min(bounds.slots(), bounds.mms() * bounds.vas());
         if (hasTagStoreInC && (bounds.slots() > MAX_SLOTS || mostPagesInSwap > MAX_PAGES_IN_SWAP)) {
             return "swap is too large for a store in C";
         }
         if (adiCompiler != null) {
-            // The C code for ADI needs the same kind of machine as the Java design for ADI.
+            // The C code for ADI needs the same kind of machine as POSTED, a Java design for ADI.
             return AdiDesign.POSTED.skipReason(bounds);
         }
-        // Without contpte blocks, page table code alone has nothing to do.
+        if (tagsCompiler != null) {
+            return null;
+        }
+        // The only C code is for page tables. It has work to do only if a contpte block has several PTEs.
         boolean hasContpteBlocks = bounds.cont() > 1;
-        return tagsCompiler != null || hasContpteBlocks ? null : "the design needs a machine with contpte blocks";
+        return hasContpteBlocks ? null : "the design needs a machine with contpte blocks";
     }
 
     /** The CPU models to test on. Only page table code in C can need more than the default. */
@@ -172,10 +181,10 @@ public final class SourceDesign implements Design {
 
     @Override
     public int stepCost() {
-        return 10; // a step in the sandbox is much slower than a step in Java
+        return 10; // a step takes roughly ten times as long as a step of the reference
     }
 
-    /** Always true: the C code replaces no core mm code, so the reference decides which steps are rejected. */
+    /** Always true: the C code supplies only arch hooks, and all core mm code is the reference's. */
     @Override
     public boolean hasOnlyHooks() {
         return true;
@@ -202,12 +211,12 @@ public final class SourceDesign implements Design {
         if (adiCompiler != null) {
             return false; // ADI saves tags by virtual address
         }
-        SourceCompiler store = tagsCompiler;
-        if (store == null || !StoreInC.isDefinedBy(store)) {
-            return true; // the Java reference's tag store is used, which saves tags by slot
+        SourceCompiler compiler = tagsCompiler;
+        if (compiler == null || !StoreInC.isDefinedBy(compiler)) {
+            return true; // the reference's tag store is used, which saves tags by slot
         }
         // Run the random test, and keep it out of the coverage report.
-        return coverage.runWithoutCoverage(() -> PerSlotStoreInC.passesTrial(store));
+        return coverage.runWithoutCoverage(() -> PerSlotStoreInC.passesTrial(compiler));
     }
 
     // ---- booting
@@ -248,7 +257,8 @@ public final class SourceDesign implements Design {
         if (!reportsLeaks) {
             return new StoreInC(tagsCompiler).ignoringLeaks();
         }
-        // PerSlotStoreInC has smaller snapshots, but is sound only after the test in savesTagsBySlot() has passed.
+        // A search takes snapshots of the C state. PerSlotStoreInC records only each slot's tags, not the whole C heap.
+        // That is sound only after the test in savesTagsBySlot() has passed.
         boolean isKnownToSaveBySlot = Boolean.TRUE.equals(savesTagsBySlot);
         return isKnownToSaveBySlot ? new PerSlotStoreInC(tagsCompiler) : new StoreInC(tagsCompiler);
     }
@@ -267,7 +277,7 @@ public final class SourceDesign implements Design {
         return design;
     }
 
-    /** Whether the base fails the same steps. The failure is then remembered, and not blamed on the patch. */
+    /** Whether the base fails on the same steps. If so, the failure is remembered, and not blamed on the patch. */
     @Override
     public boolean failsWithoutPatch(Bounds bounds, Compare compare, Run failed) {
         return inheritedFailures != null
@@ -286,13 +296,13 @@ public final class SourceDesign implements Design {
         return "linux replay";
     }
 
-    /** Names the functions and lines that no run has reached so far, and the CPU features that the code has seen. */
+    /** Lists the functions and lines that no run has reached so far, and the CPU features with which the code ran. */
     @Override
     public List<String> notes() {
         return coverage.report().notes();
     }
 
-    /** Short phrases for what a PASS has not tested. */
+    /** Short phrases that say what was not tested, for the summary of a PASS. */
     @Override
     public List<String> notTestedRemarks() {
         return coverage.report().reservations();
@@ -310,12 +320,13 @@ public final class SourceDesign implements Design {
         if (!reasons.isEmpty()) {
             reasons.add("the runs that the base fails too do not count");
         }
-        // Add the failures that may or may not be the patch's fault, because the base failed at an earlier step.
+        // In some tests the patched code failed, but the base had already failed at an earlier step. Those failures may
+        // or may not be the patch's fault, so list them too.
         reasons.addAll(inheritedFailures.describeUndecidedFailures());
         return reasons;
     }
 
-    /** Explains a failing trace: the C lines involved, and the result without the patch. */
+    /** Explains why the steps {@code ops} fail: names the suspect C lines, and gives the result without the patch. */
     @Override
     public List<String> failureNotes(Bounds bounds, Compare compare, List<Op> ops) {
         List<String> lines = new ArrayList<>();

@@ -20,8 +20,14 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Compiles the files of a {@link SourceDesign.Request}, for {@link SourceDesign#of}. With a patch, the files are
- * compiled twice: first without the patch, which gives the base, and then from patched copies.
+ * Compiles the user's kernel C files into a {@link SourceDesign}, which pagetwin can test.
+ *
+ * <p>With a patch, the files are compiled twice. The unpatched files give a design called the <em>base</em>, which
+ * shows whether a failure is the patch's fault. Patched copies give the design to test.
+ *
+ * <p>The files are compiled against stubs of the kernel's headers. Each kind of file, such as tag code or page table
+ * code, has its own stubs: a {@link Shim}. Parameters named {@code includes} are extra headers from the user, which
+ * define names that the stubs lack.
  */
 final class SourceDesignBuilder {
     private SourceDesignBuilder() {}
@@ -42,9 +48,11 @@ final class SourceDesignBuilder {
         Path tree = linux == null ? kernelTreeContaining(files.get(0)) : linux;
         Function<Path, Map<String, String>> applyPatch = request.patch();
         if (applyPatch == null) {
-            return compileUnpatched(files, includes, tree == null ? List.of() : List.of(tree), directory);
+            List<Path> trees = tree == null ? List.of() : List.of(tree);
+            return compileUnpatched(files, includes, trees, directory);
         }
-        return compilePatched(files, includes, tree == null ? Path.of("") : tree, applyPatch, directory);
+        Path treeOrWorkingDirectory = tree == null ? Path.of("") : tree;
+        return compilePatched(files, includes, treeOrWorkingDirectory, applyPatch, directory);
     }
 
     /** Resolves a source file, which may be given relative to the kernel tree. */
@@ -52,7 +60,9 @@ final class SourceDesignBuilder {
         return linux == null || Files.exists(file) ? file : linux.resolve(file);
     }
 
-    /** The top of the kernel tree that contains a file, or null. It is recognised by a header that all trees have. */
+    /**
+     * The top of the kernel tree that contains a file, or null. The top is recognised by a header that all trees have.
+     */
     private static @Nullable Path kernelTreeContaining(Path file) {
         Path directory = file.toAbsolutePath().normalize().getParent();
         while (directory != null && !Files.exists(directory.resolve("include/linux/compiler_attributes.h"))) {
@@ -68,8 +78,8 @@ final class SourceDesignBuilder {
             Function<Path, Map<String, String>> applyPatch,
             Path directory)
             throws IOException, SourceException {
-        Path copies = directory.resolve("patched");
-        PatchedSources patch = new PatchedSources(applyPatch.apply(tree), tree, copies);
+        Path patchedTree = directory.resolve("patched");
+        PatchedSources patch = new PatchedSources(applyPatch.apply(tree), tree, patchedTree);
         // The base has only the files that exist before the patch.
         List<Path> existing = files.stream().filter(Files::exists).toList();
         SourceDesign base = existing.isEmpty() ? null : compileBase(existing, includes, tree, directory);
@@ -77,20 +87,21 @@ final class SourceDesignBuilder {
         List<Path> patchedFiles =
                 new ArrayList<>(files.stream().map(patch::patchedCopyOrOriginal).toList());
         patchedFiles.addAll(patch.addedFiles(patchedFiles));
-        return compile(
-                patchedFiles, includes, List.of(copies, tree), directory.resolve("after"), base, patch.changes());
+        // patchedTree has only the files that the patch touches. All other headers come from the original tree.
+        List<Path> trees = List.of(patchedTree, tree);
+        return compile(patchedFiles, includes, trees, directory.resolve("after"), base, patch.changes());
     }
 
     /**
-     * Compiles the unpatched files. The user's headers were written for the patched files, and may clash with names
-     * that the base defines itself. So if the base does not compile with them, it is tried without them.
+     * Compiles the unpatched files. The user's extra headers were written for the patched files, and may define names
+     * that the unpatched files define too. So if the compilation fails, it is tried again without those headers.
      */
     private static SourceDesign compileBase(List<Path> files, List<Path> includes, Path tree, Path directory)
             throws IOException, SourceException {
         try {
             return compileUnpatched(files, includes, List.of(tree), directory.resolve("before"));
         } catch (SourceException e) {
-            // Dropping the headers cannot help if there are none, or if the stubs lack a name.
+            // Dropping the extra headers cannot help if there are none, or if the error is a name that the stubs lack.
             if (includes.isEmpty() || e.isStubLimit()) {
                 throw e;
             }
@@ -140,8 +151,8 @@ final class SourceDesignBuilder {
     }
 
     /**
-     * Groups the files by the shim that they need. A file that defines no function for Java to call is a helper, and
-     * joins the first group.
+     * Groups the files by the shim that they need. A shim is chosen by the functions in the file that Java can call. A
+     * file without such a function is a helper, and joins the first group.
      */
     private static Map<Shim, List<Path>> groupByShim(List<Path> files) throws IOException, SourceException {
         Map<Shim, List<Path>> groups = new EnumMap<>(Shim.class);
@@ -169,8 +180,8 @@ final class SourceDesignBuilder {
     }
 
     /**
-     * Joins the names of the C files, such as {@code mteswap.c-copypage.c}. Other characters than letters, digits and
-     * dots become dashes, so that a counterexample file can name the design.
+     * Names the design after its C files, as in {@code mteswap.c-copypage.c}. Everything but letters, digits and dots
+     * becomes a dash, so that the name can be written in a counterexample file.
      */
     private static String nameFor(List<Path> files) {
         return files.stream()

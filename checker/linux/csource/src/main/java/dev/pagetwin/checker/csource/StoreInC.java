@@ -16,17 +16,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Runs the user's C code as the tag store, which keeps the MTE tags of swapped-out pages.
  *
- * <p>Each arch hook of the model, such as {@code arch_prepare_to_swap}, is forwarded to the C code through
- * {@link TagCalls}. {@code copy_highpage} and {@code mte_sync_tags} are optional: if the files lack them, the Java
- * versions run. If a C hook takes only one page, this class calls it for each page of a large folio. The loop is
- * recorded as a {@link Substitution}: work that pagetwin did in place of the C code, which the report mentions.
+ * <p>The superclass is the Java version of arm64's hooks. This class forwards each hook, such as {@code
+ * arch_prepare_to_swap}, to the C code through {@link TagCalls}. {@code copy_highpage} and {@code mte_sync_tags} are
+ * optional: if the C files lack them, the Java versions run.
+ *
+ * <p>If a C hook takes only one page, this class calls it for each page of a large folio. That loop is then pagetwin's
+ * and not the user's. It is recorded as a {@link Substitution}, so that the test report can say so.
  */
 class StoreInC extends Mte {
     private final SourceCompiler compiler;
 
     /**
-     * Whether one call of the C code saves a whole folio. This is always assumed if the files define
-     * {@code arch_prepare_to_swap}, because core mm calls that hook once per folio, even where it takes a page.
+     * Whether one call of the C code saves a whole folio. In some kernels {@code arch_prepare_to_swap} takes a page,
+     * but core mm still calls it only once per folio. So this is true whenever the files define that hook.
      */
     private final boolean savesFolios;
 
@@ -49,8 +51,9 @@ class StoreInC extends Mte {
         this.compiler = compiler;
         Map<String, String> functions = compiler.functionSignatures();
         this.savesFolios = functions.containsKey("arch_prepare_to_swap")
-                || EntryPoints.takesFolio(functions, "arch_prepare_to_swap", "mte_save_tags");
-        this.restoresFolios = EntryPoints.takesFolio(functions, "arch_swap_restore", "mte_restore_tags");
+                || EntryPoints.takesFolio(functions, "arch_prepare_to_swap", /* fallback= */ "mte_save_tags");
+        this.restoresFolios =
+                EntryPoints.takesFolio(functions, "arch_swap_restore", /* fallback= */ "mte_restore_tags");
     }
 
     /** Whether the C code defines a tag store, rather than only functions for resident pages. */
@@ -150,6 +153,7 @@ class StoreInC extends Mte {
         }
     }
 
+    /** Runs the C code's {@code mte_sync_tags} for a PTE that is being set, or else the Java version. */
     @Override
     public void setPte(int mm, @VpnNo int va, long newPte) {
         if (!calls().trySyncTags(mm, va, newPte)) {
@@ -169,6 +173,7 @@ class StoreInC extends Mte {
         return savedTagsCache[slot];
     }
 
+    /** Writes the slot's saved tags to {@code out}, one to a byte. Returns false if the C code has none. */
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] out) {
         byte[] tags = savedTags(slot);
@@ -187,7 +192,7 @@ class StoreInC extends Mte {
         }
     }
 
-    /** Lets a run go on past a leak. Call before the first hook. */
+    /** Makes this store ignore leaked memory and tags, and returns it. Call this before any hook has run. */
     StoreInC ignoringLeaks() {
         reportsLeaks = false;
         return this;
@@ -197,7 +202,7 @@ class StoreInC extends Mte {
         return reportsLeaks && env().slotFree(slot) && savedTags(slot) != null;
     }
 
-    // ---- snapshots
+    // ---- snapshots, with which a search returns to earlier states
 
     @Override
     public boolean canSave() {

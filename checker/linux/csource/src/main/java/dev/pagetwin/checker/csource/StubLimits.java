@@ -9,29 +9,33 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Decides whether a compiler error comes from something that pagetwin's stub headers lack, or from a mistake in the
- * user's C.
+ * Decides who is to blame for a compiler error in the user's kernel C file: the user, or pagetwin.
  *
- * <p>The first case is a limit of pagetwin, and gives INCONCLUSIVE. Only the first error is judged, since the others
- * may follow from it. These errors are blamed on the stubs:
+ * <p>pagetwin compiles the file against small stub headers, in place of the kernel's. If the stubs lack something that
+ * the file uses, the error is a <em>stub limit</em>: the verdict is then INCONCLUSIVE. Only the first error is judged,
+ * since the others may follow from it. These errors count as stub limits:
  *
  * <ul>
  *   <li>a missing member of a struct that the user's file does not define;
  *   <li>an undeclared type or global;
- *   <li>any error in a line that calls a macro which nothing defines.
+ *   <li>any error in a line that calls a function or macro that neither the stubs nor the file define.
  * </ul>
  */
 final class StubLimits {
     /** A line of clang's output. The groups are the file, the line number and the message. */
     private static final Pattern ERROR = Pattern.compile("(.*):(\\d+):\\d+: (?:fatal )?error: (.*)");
 
+    /** An error about a missing member. The group is the name of the struct or union. */
     private static final Pattern MEMBER = Pattern.compile("no member named '\\w+' in '(?:struct |union )?(\\w+)'");
-    /** A name with an underscore that is followed by an opening parenthesis. */
+
+    /**
+     * The name in a call such as {@code for_each_page(}. The name must have an underscore, which rules out keywords.
+     */
     private static final Pattern CALL = Pattern.compile("\\b\\w+_\\w+(?=\\s*\\()");
 
     /**
-     * An error about an undeclared type or global. The kernel's globals have a capital or an underscore, with few
-     * exceptions. Any other identifier is taken for a local variable.
+     * An error about an undeclared type or global. An identifier counts as a global if it has a capital letter or an
+     * underscore, or is {@code current} or {@code jiffies}. Any other identifier is taken for a local variable.
      */
     private static final Pattern UNDECLARED =
             Pattern.compile("unknown type name|incomplete (definition|(element |result )?type)|never completed"
@@ -44,7 +48,7 @@ final class StubLimits {
         return UNDECLARED.matcher(diagnostic).find();
     }
 
-    /** Returns an exception that reports these diagnostics as a limit of pagetwin. */
+    /** Returns an exception that reports these diagnostics as a stub limit. */
     static SourceException limitException(List<String> diagnostics) {
         List<String> lines = new ArrayList<>(diagnostics);
         lines.add("INCONCLUSIVE: pagetwin's stub headers lack what this code uses. If it builds in the kernel, this is "
@@ -53,7 +57,7 @@ final class StubLimits {
     }
 
     /**
-     * Returns the failure marked as a limit of pagetwin if the stubs are to blame. Otherwise returns it unchanged.
+     * Returns the failure marked as a stub limit if the stubs are to blame. Otherwise returns it unchanged.
      *
      * @param file the user's file, as diagnostics name it
      * @param text the contents of that file
@@ -82,26 +86,27 @@ final class StubLimits {
         return failure;
     }
 
-    /** Whether the name stands before an opening brace, or after a closing one as in a typedef. */
+    /** Whether the text has <code>name {</code>, as in a struct, or <code>} name;</code>, as in a typedef. */
     private static boolean definesStruct(String text, String name) {
         return Pattern.compile("\\b" + name + "\\s*\\{|\\}[ \\t]*" + name + ";")
                 .matcher(text)
                 .find();
     }
 
-    /** Whether a line defines the name as a macro, or begins with a type and then the name. */
+    /** Whether a line of the text starts like {@code #define name} or like {@code static int *name}. */
     private static boolean definesMacroOrFunction(String text, String name) {
         String macro = "#\\s*define\\s+";
-        // Words and asterisks before the name. In "static NAME(...)" there is no type, and NAME is a macro call.
-        String returnType = "(?!static " + name + ")\\w[\\w *]*[ *]";
+        // "static" alone is not a return type: "static DEFINE_MUTEX(lock)" calls a macro, and does not define it.
+        String notJustStatic = "(?!static " + name + ")";
+        String returnType = notJustStatic + "\\w[\\w *]*[ *]"; // words, spaces and asterisks
         return Pattern.compile("(?m)^(" + macro + "|" + returnType + ")" + name + "\\b")
                 .matcher(text)
                 .find();
     }
 
     /**
-     * Whether a line calls a name that neither the stubs nor the file define. If that name is a macro such as a loop
-     * header, its use looks like a syntax error.
+     * Whether a line calls a name that neither the stubs nor the file define. The name may be a loop macro, as in
+     * <code>for_each_page(p) {</code>. clang then reports only a syntax error, and not the missing name.
      */
     private static boolean usesUnknownMacro(String text, int lineNumber, Set<String> namesInStubs) {
         String line = text.lines().skip(lineNumber - 1L).findFirst().orElse("");

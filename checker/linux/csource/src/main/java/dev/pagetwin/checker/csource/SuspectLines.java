@@ -19,29 +19,34 @@ import java.util.Set;
  * Points to the C lines that probably hold a bug, for the report of a failure.
  *
  * <p>It records the lines that the failing step runs. For comparison, it records the lines that passing steps of the
- * same operation run. These passing steps come from earlier in the trace, and from short random tests. It then lists
- * the lines that only the failing step ran, and the lines that only the failing step skipped.
+ * same kind run: if a swap-in has failed, other swap-ins. These passing steps come from earlier in the failing run, and
+ * from short random tests. It then lists the lines that only the failing step ran, and the lines that only the failing
+ * step skipped.
  */
 final class SuspectLines {
     private static final int RANDOM_RUNS = 12;
     private static final int STEPS_PER_RUN = 40;
 
     private final SourceCompiler compiler;
+    /** The implementation under test, which includes the C code. */
     private final Design design;
+    /** The size of the simulated machine. */
     private final Bounds bounds;
+    /** How strictly the implementation is compared with the specification. */
     private final Compare compare;
-    /** The class of the failing step's operation. */
-    private final Class<?> failingOperation;
+    /** The kind of the failing step. Each kind of step is a subclass of {@link Op}. */
+    private final Class<?> failingKind;
 
     /** The numbers of the lines that the current step has run. The sandbox fills this set. */
     private final BitSet linesOfCurrentStep = new BitSet();
     /** The lines that the failing step ran. */
     private final BitSet linesOfFailingStep = new BitSet();
 
-    /** The lines that at least one passing step of the same operation ran, and the lines that every such step ran. */
+    /** The lines that at least one passing step of the same kind ran. */
     private final BitSet linesOfSomePassingStep = new BitSet();
-
+    /** The lines that every passing step of the same kind ran. */
     private final BitSet linesOfEveryPassingStep = new BitSet();
+
     private boolean hasPassingStep;
 
     private SuspectLines(SourceCompiler compiler, Design design, Bounds bounds, Compare compare, Op last) {
@@ -49,14 +54,14 @@ final class SuspectLines {
         this.compare = compare;
         this.design = design;
         this.bounds = bounds;
-        // Raced.without unwraps a step that has a racing access attached to it.
-        this.failingOperation = Raced.without(last).getClass();
+        // A step may be wrapped in a Raced, which adds a racing access to it. Take the step inside.
+        this.failingKind = Raced.without(last).getClass();
     }
 
     /**
-     * Formats the lines that differ.
+     * Returns the lines of the report that list the suspect C lines.
      *
-     * @param ops a trace that fails at its last step
+     * @param ops the steps of a run that fails at its last step
      */
     static List<String> of(SourceCompiler compiler, Design design, Bounds bounds, Compare compare, List<Op> ops) {
         SuspectLines suspects = new SuspectLines(compiler, design, bounds, compare, ops.get(ops.size() - 1));
@@ -89,7 +94,7 @@ final class SuspectLines {
     }
 
     private void recordPassing(Op op) {
-        if (failingOperation.isInstance(Raced.without(op)) && !linesOfCurrentStep.isEmpty()) {
+        if (failingKind.isInstance(Raced.without(op)) && !linesOfCurrentStep.isEmpty()) {
             linesOfSomePassingStep.or(linesOfCurrentStep);
             if (hasPassingStep) {
                 linesOfEveryPassingStep.and(linesOfCurrentStep);
@@ -100,9 +105,11 @@ final class SuspectLines {
         }
     }
 
-    /** Collects coverage of passing steps from short random tests. */
+    /** Records the lines of passing steps in short random tests. */
     private void runRandomTests() {
-        Generator generator = new Generator(new Preset("any", "all operations", bounds, Preset.MORE, Set.of()));
+        // Generate steps of all kinds: Preset.MORE enables the optional kernel paths, and no step is excluded.
+        Generator generator =
+                new Generator(new Preset("any", "all operations", bounds, Preset.MORE, /* frozen= */ Set.of()));
         for (int seed = 0; seed < RANDOM_RUNS; seed++) {
             Twin twin = new Twin(bounds, design, compare, RunObserver.NONE);
             Generator.RandomRun steps = generator.randomRun(seed);

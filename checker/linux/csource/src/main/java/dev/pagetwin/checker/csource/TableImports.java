@@ -16,14 +16,17 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Implements the functions that the page table code in {@link TablesInC} calls: other parts of the kernel, atomic
- * instructions, TLB flushes, and questions about the CPU. The handler of a void function returns 0.
+ * Implements in Java the functions that the kernel's page table code calls: other parts of the kernel, atomic
+ * instructions, TLB flushes, and questions about the CPU.
+ *
+ * <p>That C code runs as WebAssembly, in {@link TablesInC}. WebAssembly calls such outside functions <em>imports</em>.
+ * Each import has a handler here, which gets the C arguments as an array. The handler of a void function returns 0.
  */
 final class TableImports {
     /** The C code has 4 KB pages. */
     private static final int PAGE_SHIFT = 12;
 
-    /** The virtual page number that the C code sees for the model's page 0. */
+    /** The C code sees user memory start at address 0x40000000. So it sees the model's page 0 with this number. */
     private static final int FIRST_USER_PAGE = 0x40000000 >> PAGE_SHIFT;
 
     private final TablesInC tables;
@@ -74,8 +77,8 @@ final class TableImports {
         handlers.put("unmodelled", args -> {
             throw new Unsupported(tables.stringAt(args[0]));
         });
-        // In place of mte_sync_tags: for each page, tell the arch hooks that a tagged PTE is being set. The mm and the
-        // address are dummies.
+        // Stands in for mte_sync_tags. For each page, tell the model's arch hooks that a tagged PTE is being set. The
+        // mm and the address are dummies. The "substitution" makes the report say that Java did this work, not C.
         handlers.put("sync_tags", args -> {
             coverage.recordSubstitution(Substitution.TAGS_BEFORE_SET);
             int firstPfn = (int) args[0];
@@ -105,17 +108,17 @@ final class TableImports {
         // The C code has flushed the TLB for a range of pages.
         handlers.put("flushed", args -> {
             int mm = (int) args[0];
-            int va = (int) args[1] - FIRST_USER_PAGE;
+            int firstPage = (int) args[1] - FIRST_USER_PAGE;
             int count = (int) args[2];
-            tables.flushFromC(mm, va, count, /* local= */ args[3] != 0, /* devices= */ args[4] != 0);
+            tables.flushFromC(mm, firstPage, count, /* local= */ args[3] != 0, /* devices= */ args[4] != 0);
             return 0;
         });
-        // BBML3 is the level of break-before-make at which a block may change its size without being unmapped first.
+        // Whether the CPU has level 3 of break-before-make: a block may change its size without being unmapped first.
         handlers.put("has_bbml3", args -> tables.simulatedCpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS ? 1 : 0);
         // Whether the CPU marks a PTE dirty by itself, without a fault.
         handlers.put("manages_dirty", args -> tables.simulatedCpu().managesDirty() ? 1 : 0);
-        // Records a test for a CPU feature in the coverage. The arguments are the calling function, the feature and the
-        // answer. The answer is returned unchanged.
+        // The C code has asked whether the CPU has a feature. Record that for the coverage report. The arguments are
+        // the calling function, the feature and the answer. The answer is returned unchanged.
         handlers.put("feature", args -> {
             coverage.recordFeatureTest(tables.stringAt(args[0]), tables.stringAt(args[1]), /* present= */ args[2] != 0);
             return args[2];

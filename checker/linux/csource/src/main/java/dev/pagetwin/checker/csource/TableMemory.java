@@ -8,7 +8,8 @@ import run.endive.wasm.types.DataSegment;
 import run.endive.wasm.types.MemoryLimits;
 
 /**
- * The memory of a sandbox in which the C code works directly on the model's page tables.
+ * The memory of a WebAssembly sandbox, with a range of addresses whose accesses are forwarded to Java. Through that
+ * range, the kernel's C code works directly on the data of the Java model.
  *
  * <p>Addresses below {@link #FORWARDED_BASE} are ordinary WebAssembly memory. Each access at or above that address is
  * forwarded to a {@link ForwardedWords}, as a read or write of a 64-bit word, in program order. For page table code
@@ -16,7 +17,7 @@ import run.endive.wasm.types.MemoryLimits;
  */
 @SuppressWarnings("removal") // the interface still requires its deprecated methods
 final class TableMemory implements Memory {
-    /** The address at which the forwarded range starts. The C code of the shims must use the same address. */
+    /** The address at which the forwarded range starts. pagetwin's own C files must use the same address. */
     static final int FORWARDED_BASE = 0x60000000;
 
     /** The mask that selects all 64 bits. */
@@ -24,7 +25,7 @@ final class TableMemory implements Memory {
 
     /** The backing store of the forwarded range. */
     interface ForwardedWords {
-        /** Reads a 64-bit word. PTEs are indexed across all address spaces. */
+        /** Reads a 64-bit word. Index 0 is the word at {@link TableMemory#FORWARDED_BASE}. */
         long read(int index);
 
         /** Writes a 64-bit word. */
@@ -46,13 +47,16 @@ final class TableMemory implements Memory {
         }
     }
 
-    /** Reads the forwarded word that has this address, shifted so that the addressed byte is the lowest. */
+    /** Reads the forwarded word that contains this address, shifted so that the addressed byte is the lowest. */
     private long readForwarded(int address, int bytes) {
         requireOneWord(address, bytes);
         return forwardedWords.read(wordIndex(address)) >>> bitOffset(address);
     }
 
-    /** Writes the bits of {@code value} that {@code mask} selects. Only a partial write reads the old word. */
+    /**
+     * Writes the low bytes of {@code value} at this address. {@code mask} gives their number: 0xffff writes two bytes.
+     * Only a write of less than a whole word reads the old word.
+     */
     private void writeForwarded(int address, long value, long mask) {
         requireOneWord(address, Long.bitCount(mask) / Byte.SIZE);
         int index = wordIndex(address);
@@ -131,7 +135,7 @@ final class TableMemory implements Memory {
         }
     }
 
-    // ---- the remaining methods only access memory below TABLES
+    // ---- the remaining methods are never forwarded
 
     @Override
     public int pages() {

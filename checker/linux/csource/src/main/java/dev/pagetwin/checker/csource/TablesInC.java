@@ -17,26 +17,27 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Implements the model's page table accessors with the kernel's own {@code contpte.c} and {@code asm/pgtable.h}, which
- * run in a WebAssembly sandbox.
+ * Runs the kernel's own {@code contpte.c} and {@code asm/pgtable.h} on the model's page tables. The C code runs in a
+ * WebAssembly sandbox.
  *
- * <p>Each accessor calls the C function of the same purpose. When the C code reads or writes a PTE, {@link TableMemory}
- * forwards the access to {@link #read} or {@link #write}. The C code sees the PTEs of all address spaces as one array,
- * with the index {@code mm * PTES_PER_MM + va}. Atomic operations, TLB flushes and questions about the CPU go
- * through {@link TableImports}.
+ * <p>The superclass holds the PTEs, and has a Java version of each <em>accessor</em>: a function such as {@code
+ * ptep_get} or {@code set_ptes}. This class overrides each accessor to call the C function of the same purpose. In all
+ * methods, {@code mm} is the number of an address space, and {@code va} is a virtual page number in it. An accessor
+ * whose name ends in {@code All} handles {@code count} consecutive PTEs.
  *
- * <p>In Linux, the caller of an accessor flushes the TLB for the PTEs that it asked to change. Here each accessor
- * includes that flush, as in the Java version. Work that pagetwin does in place of the C code is recorded as a
- * {@link Substitution}, so that the report can say that it was not tested.
+ * <p>The C code sees the PTEs of all address spaces as one array, with the index {@code mm * PTES_PER_MM + va}. When it
+ * reads or writes a PTE, {@link TableMemory} forwards the access to {@link #read} or {@link #write}. Atomic operations,
+ * TLB flushes and questions about the CPU go through {@link TableImports}.
  *
- * <p>The superclass holds the PTEs and the TLB. An accessor whose name ends in {@code All} handles {@code count}
- * consecutive PTEs.
+ * <p>In Linux, the caller of an accessor flushes the TLB for the PTEs that it asked to change. The model expects the
+ * accessor to include that flush, so this class adds it. Such work, which Java does in place of the C code, is recorded
+ * as a {@link Substitution}. The report can then say that the C code was not tested for it.
  */
 final class TablesInC extends ContpteTables implements TableMemory.ForwardedWords {
     /** The PTEs per address space in the C code's array. Must match pagetwin's C wrappers around the accessors. */
     private static final int PTES_PER_MM = 1 << 16;
 
-    /** The most address spaces. Must match the C wrappers too. */
+    /** The largest number of address spaces. Must match the C wrappers too. */
     private static final int MAX_MMS = 64;
 
     /** The size of the sandbox's memory, in WebAssembly's pages of 64 KB. */
@@ -69,11 +70,13 @@ final class TablesInC extends ContpteTables implements TableMemory.ForwardedWord
     }
 
     /**
-     * The CPUs to test on. Some CPUs relax the break-before-make rule, which says that a PTE must be cleared and
-     * flushed before its block changes size. These CPUs are included only if the C code asks for that feature.
+     * The CPUs to test on. The break-before-make rule says that a PTE must be cleared and flushed before its block
+     * changes size. Some CPUs relax that rule. They are included only if the C code asks whether it runs on such a CPU.
      */
     static List<Cpu> cpus(SourceCompiler compiler) {
-        return compiler.module(defines(REAL_CONT_PTES)).importNames().contains("has_bbml3") ? Cpu.ALL : Cpu.STRICTEST;
+        boolean asksForRelaxedRule =
+                compiler.module(defines(REAL_CONT_PTES)).importNames().contains("has_bbml3");
+        return asksForRelaxedRule ? Cpu.ALL : Cpu.STRICTEST;
     }
 
     @SuppressWarnings("nullness") // no callback runs before construction completes
@@ -132,7 +135,11 @@ final class TablesInC extends ContpteTables implements TableMemory.ForwardedWord
         }
     }
 
-    /** @throws Trap if the index is outside the page tables */
+    /**
+     * Reads a PTE for the C code. The superclass's {@code word} is a raw read, like {@code __ptep_get}.
+     *
+     * @throws Trap if the index is outside the page tables
+     */
     @Override
     public long read(int index) {
         return word(mmOf(checkedIndex(index)), vaOf(index));
@@ -170,7 +177,8 @@ final class TablesInC extends ContpteTables implements TableMemory.ForwardedWord
 
     /** Returns the index, or fails the run if the model has no PTE there. */
     private int checkedIndex(int index) {
-        // The superclass keeps all PTEs in the array words(), and at(mm, va) is a PTE's index in it.
+        // Each address space of the model has vas() pages. The superclass keeps all PTEs in the array words(), and
+        // at(mm, va) is a PTE's index in that array.
         if (vaOf(index) >= vas() || at(mmOf(index), vaOf(index)) >= words().length) {
             throw new Trap("accesses a PTE outside the page tables");
         }
@@ -187,6 +195,7 @@ final class TablesInC extends ContpteTables implements TableMemory.ForwardedWord
 
     @Override
     public long get(int mm, @VpnNo int va) {
+        // A PTE can encode "dirty" in several ways. Here and below, canonical() converts them all to one form.
         return PteCodec.canonical(get.call(mm, va));
     }
 
@@ -199,7 +208,7 @@ final class TablesInC extends ContpteTables implements TableMemory.ForwardedWord
     public void set(int mm, @VpnNo int va, long pte) {
         if (pte == PteCodec.NONE) {
             clear.call(mm, va);
-            flushAsCaller(mm, va, 1);
+            flushAsCaller(mm, va, /* count= */ 1);
             return;
         }
         // Linux's callers clear a present PTE before they replace it, so do that for the C code.
@@ -208,7 +217,7 @@ final class TablesInC extends ContpteTables implements TableMemory.ForwardedWord
             getAndClear(mm, va);
         }
         setPtes.call(mm, va, pte, 1);
-        flushAsCaller(mm, va, 1);
+        flushAsCaller(mm, va, /* count= */ 1);
     }
 
     @Override
@@ -219,22 +228,23 @@ final class TablesInC extends ContpteTables implements TableMemory.ForwardedWord
     @Override
     public long getAndClear(int mm, @VpnNo int va) {
         long pte = getAndClear.call(mm, va);
-        flushAsCaller(mm, va, 1);
+        flushAsCaller(mm, va, /* count= */ 1);
         return PteCodec.canonical(pte);
     }
 
     @Override
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
-        // There are two C functions for this job. Use one for each kind of CPU, so that both are tested.
+        // Linux has two functions for this, and both should be tested. Use get_and_clear_full_ptes on a CPU that
+        // updates PTE flags by itself, and clear_full_ptes on other CPUs.
         long pte = cpu().managesDirty() ? getAndClearFullPtes.call(mm, va, count) : readThenClear(mm, va, count);
         flushAsCaller(mm, va, count);
         return PteCodec.canonical(pte);
     }
 
     /**
-     * Does the job of {@link #getAndClearAll} with {@code clear_full_ptes}. That C function returns nothing, but the
-     * model needs the young and dirty flags of the PTEs. So this method reads the flags first. That is safe only on a
-     * CPU that never sets the flags by itself.
+     * Implements {@link #getAndClearAll} with {@code clear_full_ptes}. That C function returns nothing, but the model
+     * needs the young and dirty flags of the PTEs. So this method reads the flags first. That is safe only on a CPU
+     * that never sets the flags by itself.
      */
     private long readThenClear(int mm, @VpnNo int va, int count) {
         coverage.recordSubstitution(Substitution.FLAGS_BEFORE_CLEAR);
@@ -257,10 +267,11 @@ final class TablesInC extends ContpteTables implements TableMemory.ForwardedWord
 
     @Override
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
-        // The result of the C function is ignored, and the report says so. Its last argument is "dirty".
+        // The result of the C function is ignored, and the report says so.
         coverage.recordSubstitution(Substitution.ACCESS_FLAGS_RESULT);
-        setAccessFlags.call(mm, va, pte, PteCodec.isDirty(pte) ? 1 : 0);
-        flushAsCaller(mm, va, 1);
+        int dirty = PteCodec.isDirty(pte) ? 1 : 0;
+        setAccessFlags.call(mm, va, pte, dirty);
+        flushAsCaller(mm, va, /* count= */ 1);
     }
 
     @Override

@@ -12,15 +12,19 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Calls the user's C functions for MTE tags on behalf of {@link StoreInC} and {@link PagesInC}. The functions run in a
- * {@link TagSandbox}, which also serves their calls back into the model.
+ * Calls the user's C functions for MTE tags, such as {@code arch_prepare_to_swap}, on behalf of {@link StoreInC} and
+ * {@link PagesInC}. The functions run in a {@link TagSandbox}. Java calls them through small C wrappers with shorter
+ * names, such as {@code prepare_to_swap}.
  *
- * <p>The checker cannot look into the C code's data structures. It uses two scratch pages outside the model instead:
- * saving the page {@link HookFolio#FILL_PFN} sets a slot's saved tags, and restoring to the page
- * {@link HookFolio#PEEK_PFN} reads them.
+ * <p>The checker must read and set the tags that the C code has saved for a swap slot, but it does not know the C
+ * code's data structures. So it calls the C functions on two <em>scratch pages</em>, which are not in the model. To set
+ * a slot's tags, it saves the page {@link HookFolio#FILL_PFN} to the slot. To read them, it restores them to the page
+ * {@link HookFolio#PEEK_PFN}.
  */
 final class TagCalls {
-    /** A bit that is set in every swap PTE passed to C. It keeps the PTE from being {@link #NO_SWAP_PTE}. */
+    /**
+     * A bit that is set in every swap PTE passed to C, so that even type 0, offset 0 differs from {@link #NO_SWAP_PTE}.
+     */
     private static final long SWAP_PTE_MARK = 1L << 63;
 
     /** The old PTE that is passed to {@code sync_tags} if there are no tags to restore from swap. */
@@ -30,8 +34,13 @@ final class TagCalls {
     private final ArchEnv env;
 
     private final SourceCoverage coverage;
+
+    /** Answers the C code's questions about the folio that it is saving or restoring. Each call announces its folio. */
     private final HookFolio hookFolio;
+
+    /** Gives the C code access to the tags of pages, the scratch pages included. */
     private final PageTagsForC pageTags;
+
     private final TagSandbox sandbox;
 
     /** Whether the user's files define {@code copy_highpage}. */
@@ -78,9 +87,9 @@ final class TagCalls {
     /**
      * Calls {@code mte_sync_tags} for a PTE that is being set. Returns false if the user's files do not define it.
      *
-     * <p>The specification may initialise tags in two steps: first it takes PG_mte_lock and writes the tags, and later
-     * it sets PG_mte_tagged. The C function does both at once, so it is called only for the first step. For the second
-     * step, this method just sets the flag.
+     * <p>To allow races, the model may split the initialisation of a page's tags into two steps. The first takes
+     * PG_mte_lock and writes the tags. The second sets PG_mte_tagged. The C function cannot be split, so it is not
+     * called for the second step: this method sets the flag itself.
      */
     boolean trySyncTags(int mm, @VpnNo int va, long pte) {
         if (!hasSyncTags) {
@@ -88,18 +97,18 @@ final class TagCalls {
         }
         long oldPte = env.pte(mm, va);
         boolean restoresFromSwap = syncTagsRestoresFromSwap && PteCodec.isSwap(oldPte);
-        if (PteCodec.exposesTags(pte) && env.tagsLocked(PteCodec.pfn(pte))) {
-            // The second step: an earlier call has taken PG_mte_lock and written the tags.
+        boolean userCanReadTags = PteCodec.exposesTags(pte);
+        if (userCanReadTags && env.tagsLocked(PteCodec.pfn(pte))) {
+            // This is the second step, since PG_mte_lock is already held. Let the report say that Java set the flag.
             coverage.recordSubstitution(Substitution.TAGS_IN_TWO_STEPS);
             env.setTagged(PteCodec.pfn(pte));
-        } else if (PteCodec.exposesTags(pte) || (restoresFromSwap && PteCodec.isValid(pte))) {
-            // The PTE lets user space read tags, or an old kernel has to restore them from swap.
+        } else if (userCanReadTags || (restoresFromSwap && PteCodec.isValid(pte))) {
             call("sync_tags", pte, restoresFromSwap ? swapPteForC(oldPte) : NO_SWAP_PTE);
         }
         return true;
     }
 
-    /** Encodes a swap PTE for the export {@code sync_tags}. */
+    /** Converts a swap PTE of the model to the format that the wrapper {@code sync_tags} expects. */
     private static long swapPteForC(long pte) {
         return SWAP_PTE_MARK | ((long) PteCodec.swapType(pte) << HookFolio.SWAP_TYPE_SHIFT) | PteCodec.swapOffset(pte);
     }
@@ -130,7 +139,7 @@ final class TagCalls {
         return pageTags.peekedTags();
     }
 
-    /** The current snapshot of the C state. */
+    /** A snapshot of the C code's current state, to which {@link #load} can return. */
     long[] snapshot() {
         return sandbox.snapshot();
     }
@@ -140,7 +149,7 @@ final class TagCalls {
         sandbox.load(snapshot);
     }
 
-    /** Resets the C state and saves these tags, indexed by slot. Null elements are skipped. */
+    /** Resets the C state, and has the C code save these tags, which are indexed by slot. Null elements are skipped. */
     void rebuildFrom(List<byte @Nullable []> savedTags) {
         sandbox.resetToBoot();
         for (int slot = 0; slot < savedTags.size(); slot++) {

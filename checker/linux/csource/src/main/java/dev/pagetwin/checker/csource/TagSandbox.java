@@ -17,14 +17,24 @@ import java.util.function.Consumer;
 import run.endive.runtime.Memory;
 
 /**
- * The WebAssembly sandbox in which {@link TagCalls} runs the user's C code for MTE tags. This class implements the
- * kernel functions that the C code calls, which WebAssembly names imports. It handles memory, locks and warnings
- * itself, and leaves pages to {@link HookFolio} and {@link PageTagsForC}.
+ * The WebAssembly sandbox in which {@link TagCalls} runs the user's C code for MTE tags, such as the hook {@code
+ * arch_prepare_to_swap}.
  *
- * <p>At the end of each call, it takes a snapshot of the C state. A search uses snapshots to return to earlier states.
+ * <p>This class implements the kernel functions that the C code calls. WebAssembly calls them <em>imports</em>. It
+ * handles memory, locks and warnings itself. {@link HookFolio} answers questions about the folio that is being saved or
+ * restored, and {@link PageTagsForC} gives access to the tags of pages.
+ *
+ * <p>At the end of each call, this class takes a snapshot of the C state. A search uses snapshots to return to earlier
+ * states.
+ *
+ * <p>Most calls are steps of the simulated kernel. But the checker also makes <em>its own calls</em>, on scratch pages
+ * outside the model. It calls the restore hook to read a swap slot's saved tags, and the save hook to set them.
+ *
+ * <p>Where this class skips a check or does the C code's work, it records a {@link Substitution}. The report then says
+ * what was not tested.
  */
 final class TagSandbox {
-    /** Heap bytes for whatever the C allocates besides saved tags. */
+    /** Heap bytes for whatever the C code allocates besides saved tags. */
     private static final int SPARE_HEAP_BYTES = 0x8000;
 
     /** The model's pages, flags and PTEs. */
@@ -39,10 +49,13 @@ final class TagSandbox {
     /** The C functions that have been looked up so far, by name. */
     private final Map<String, WasmInstance.Export> exports = new HashMap<>();
 
-    /** The C code's heap and lock orders after the latest call that may have changed them. */
+    /**
+     * The C state after the latest call that may have changed it. That state is the heap, and the <em>lock orders</em>:
+     * which lock has been taken while which other lock was held, as lockdep records it.
+     */
     private long[] snapshot = LocksInC.SNAPSHOT_AT_BOOT;
 
-    /** Whether an allocation has been made to fail, and the running hook has not warned of it yet. */
+    /** Whether an allocation was made to fail during the current call. The C code may then warn once. */
     private boolean expectsWarning;
 
     @SuppressWarnings("nullness:method.invocation") // no callback runs before construction completes
@@ -61,8 +74,8 @@ final class TagSandbox {
     }
 
     /**
-     * Compiler defines for the given bytes of tags per page. The {@code PT_} macros tell the stubs the address and
-     * layout of the {@code struct page} array, and the bit number of each page flag.
+     * Compiler defines for the given bytes of tags per page. The {@code PT_} macros tell pagetwin's stub headers the
+     * address and layout of the {@code struct page} array, and the bit number of each page flag.
      */
     static List<String> defines(int tagBytes) {
         List<String> defines = new ArrayList<>(List.of(
@@ -156,8 +169,10 @@ final class TagSandbox {
         handlers.put("node_fails", args -> xarrayNodeAllocationFails() ? 1 : 0);
         handlers.put("lock", args -> lock((int) args[0], (int) args[1], (int) args[2]) ? 1 : 0);
         handlers.put("unlock", returningVoid(args -> locks.unlock((int) args[0], (int) args[1])));
+        // test_and_set_bit calls this. An atomic operation never sees stale flags, so the model treats it like a lock.
         handlers.put("own_lock", returningVoid(args -> env.ownLockTaken()));
         handlers.put("warn", returningVoid(args -> warn((int) args[0])));
+        // pagetwin's C wrapper around a hook calls this when the hook has returned.
         handlers.put("done", returningVoid(args -> endHook()));
         // A failed assertion.
         handlers.put("wrong", args -> {
@@ -193,7 +208,8 @@ final class TagSandbox {
 
     /** Allocates from the C heap. Returns the address, or NULL for an injected failure. */
     private long alloc(int bytes, boolean mayFail) {
-        // Tell the report that the failure of an allocation outside a save is not tested.
+        // Failures are injected only while tags are being saved. Tell the report about any other allocation that could
+        // fail.
         if (mayFail && !hookFolio.isBeingSaved()) {
             hookFolio.recordSubstitution(Substitution.RELIABLE_ALLOCATION);
         }
@@ -216,9 +232,12 @@ final class TagSandbox {
         return injectAllocationFailure();
     }
 
-    /** Asks the model whether to inject an allocation failure. The checker's own save never fails. */
+    /** Asks the model whether to inject an allocation failure. A save that is the checker's own call never fails. */
     private boolean injectAllocationFailure() {
-        boolean fails = !hookFolio.isFillPage() && !env.allocTagBuffer();
+        if (hookFolio.isFillPage()) { // the scratch page that the checker saves
+            return false;
+        }
+        boolean fails = !env.allocTagBuffer();
         expectsWarning |= fails;
         return fails;
     }
@@ -231,8 +250,9 @@ final class TagSandbox {
         }
     }
 
-    /** Takes a lock as {@link LocksInC#lock} does, and tells the model. Returns false if a trylock fails. */
+    /** Takes a lock, and checks for deadlock. Returns false if a trylock fails. */
     private boolean lock(int address, int modeBits, int callSite) {
+        // Tell the model that the C code holds a lock. rcu_read_lock() does not count, since it excludes no other task.
         if (address != LocksInC.RCU_ADDRESS) {
             env.ownLockTaken();
         }
@@ -248,7 +268,7 @@ final class TagSandbox {
         hookFolio.recordSubstitution(Substitution.EXPECTED_WARNING);
     }
 
-    /** Runs the end-of-call checks while C is still on the stack, so that a failure has a location. */
+    /** Runs the checks at the end of a call. The C frames are still on the stack, so a failure gets a C location. */
     private void endHook() {
         locks.requireNoneHeld();
         pageTags.requireLockedPagesAreTagged();

@@ -9,8 +9,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds all {@link MissingNames} of files that do not compile because the stubs lack something. {@link ModuleBuilder}
- * cannot link such files, so the names that the linker would miss are found by comparing declarations with definitions.
+ * Lists all names that the user's C files use, but that neither those files nor pagetwin's stub headers define. The
+ * user then learns of all these {@link MissingNames} in one error message.
+ *
+ * <p>This search runs after a file has failed to compile. Undeclared names come from clang's diagnostics. Names that
+ * are declared but never defined would normally come from the linker, but there is nothing to link. So this class finds
+ * them by comparing the declarations with the definitions.
  */
 final class UnlinkedNameSearch {
     private final Clang clang;
@@ -25,6 +29,7 @@ final class UnlinkedNameSearch {
         this.directory = directory;
         this.sources = sources;
         IncludeDirectory includeDirectory = sources.includeDirectory();
+        // The shim's support files are pagetwin's own C files, which are linked with the user's.
         for (String name : shim.supportFiles()) {
             definedNames.addAll(new CFile(CFile.textOf(includeDirectory.ownFile(name))).definedNames());
         }
@@ -34,6 +39,7 @@ final class UnlinkedNameSearch {
             definedNames.addAll(file.definedNames());
             declaredNames.addAll(file.declaredNames());
         }
+        // Start with the functions that pagetwin cannot call because of their parameters. They go in the same message.
         this.missing = sources.problemsWithSignatures();
     }
 
@@ -41,23 +47,23 @@ final class UnlinkedNameSearch {
      * Collects the missing names of one file.
      *
      * @param text the part of the file that was compiled
-     * @param instrumented a copy of that text with coverage probes
+     * @param instrumented a file that holds that text, with calls inserted to record coverage
      * @param arguments clang's arguments, to which this method may add
      */
     void searchFile(Path file, String text, Path instrumented, List<String> arguments) throws IOException {
         List<String> diagnostics = clang.diagnostics(instrumented, arguments, directory);
-        Set<String> types = missing.addTypes(diagnostics, text);
-        if (!types.isEmpty()) {
-            // clang skips a declaration whose type is unknown. It then misses the names in the initialiser, and
-            // reports the variable as undeclared. So define each unknown type as int, and ask clang again.
-            types.forEach(type -> arguments.add("-D" + type + "=int"));
+        Set<String> unknownTypes = missing.addTypes(diagnostics, text);
+        if (!unknownTypes.isEmpty()) {
+            // If foo_t is unknown, clang skips all of "foo_t x = bar();". It then overlooks that bar is missing, and
+            // wrongly reports x as undeclared. So define each unknown type as int, and ask clang again.
+            unknownTypes.forEach(type -> arguments.add("-D" + type + "=int"));
             diagnostics = clang.diagnostics(instrumented, arguments, directory);
         }
         missing.addDiagnostics(diagnostics, file.toString(), definedNames);
         // A name that the code uses, and that is declared but defined nowhere, would fail at link time.
         for (String word : new CFile(text).tokensOfFunctionBodies()) {
             if (declaredNames.contains(word) && !definedNames.contains(word)) {
-                missing.add(word, sources.locationOf(word), "uses");
+                missing.add(word, sources.locationOf(word), /* verb= */ "uses");
             }
         }
     }

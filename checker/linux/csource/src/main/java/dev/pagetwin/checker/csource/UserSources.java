@@ -15,10 +15,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The C files and headers that one {@link SourceCompiler} compiles, and what they define and use.
+ * Holds the user's kernel C files and headers for one {@link SourceCompiler}, and tells what they define and use.
  *
- * <p>The constructor also fills the {@link IncludeDirectory}: with the shim's files, the few real kernel headers that
- * the shim needs, and the user's own headers.
+ * <p>The files are compiled without the rest of the kernel. A {@link Shim} stands in for it, with stub headers and with
+ * C wrappers through which Java calls the files' functions. The functions that Java calls are the <em>entry
+ * points</em>.
+ *
+ * <p>The constructor also fills the compiler's {@link IncludeDirectory}. It puts three things there: the shim's files,
+ * the few real kernel headers that the shim needs, and the user's own headers.
  */
 final class UserSources {
     private final Shim shim;
@@ -29,7 +33,7 @@ final class UserSources {
 
     private final Map<Path, CFile> parsedFiles = new HashMap<>();
 
-    /** The headers from the tree and from the user. */
+    /** The parsed headers, from the kernel tree and from the user. */
     private final List<CFile> headers = new ArrayList<>();
 
     /** Whether one of the user's files or headers has a trylock. */
@@ -38,7 +42,7 @@ final class UserSources {
     /**
      * @param directory the build directory
      * @param sourceFiles the kernel files and any new headers
-     * @param includes the user's headers, which add to the stubs
+     * @param includes extra headers from the user, which define names that the stub headers lack
      * @param trees the kernel trees to search, in order, for headers that the shim needs
      */
     UserSources(
@@ -51,7 +55,8 @@ final class UserSources {
             throws IOException, SourceException {
         this.shim = shim;
         this.includeDirectory = new IncludeDirectory(directory);
-        // The headers to copy, each with the path that gives its name in an #include.
+        // Maps each header file to a path that ends in its #include name, such as
+        // "include/asm-generic/pgtable-nop4d.h".
         Map<Path, String> headerNames = new LinkedHashMap<>();
         for (Path file : sourceFiles) {
             hasTrylock |= CFile.textOf(file).contains("_trylock");
@@ -66,6 +71,7 @@ final class UserSources {
         for (String header : shim.treeHeaders()) {
             headerNames.put(findHeader(header, trees, sourceFiles.get(0)), header);
         }
+        // Register all files for coverage. Then copy each header, with calls inserted that record which code runs.
         List<Path> compiled = new ArrayList<>(cFiles);
         compiled.addAll(headerNames.keySet());
         coverage.addAll(compiled);
@@ -74,6 +80,7 @@ final class UserSources {
             includeDirectory.addHeader(header.getValue(), coverage.instrument(header.getKey(), text));
             headers.add(new CFile(text));
         }
+        // Add the user's extra headers, with a note for the test report.
         for (Path include : includes) {
             hasTrylock |= CFile.textOf(include).contains("_trylock");
             coverage.addBuildNote("the names from " + include.getFileName() + " are yours, not the kernel's");
@@ -125,7 +132,7 @@ final class UserSources {
         return functions;
     }
 
-    /** The functions of a file that the export wrappers, the headers or the other files may call. */
+    /** The functions of a file that Java, the headers or the other C files may call. */
     Set<String> calledFromOutside(Path file) {
         Set<String> namesUsedOutside = new HashSet<>(shim.entryPoints());
         headers.forEach(header -> namesUsedOutside.addAll(header.tokensOfFunctionBodies()));
@@ -134,11 +141,16 @@ final class UserSources {
                 .forEach(other -> namesUsedOutside.addAll(parsed(other).tokensOfFunctionBodies()));
         Map<String, String> allFunctions = functionSignatures();
         Set<String> called = new HashSet<>(parsed(file).functionSignatures().keySet());
+        // isCalled knows the further functions that the wrappers call, such as mte_restore_tags in place of a missing
+        // arch_swap_restore.
         called.removeIf(name -> !namesUsedOutside.contains(name) && !EntryPoints.isCalled(name, allFunctions));
         return called;
     }
 
-    /** Returns a problem for each entry point whose parameters pagetwin cannot supply. The caller may add more. */
+    /**
+     * Starts a list of the problems that prevent a build. It has one problem for each entry point whose parameters
+     * pagetwin cannot supply. The caller may add the names that nothing defines.
+     */
     MissingNames problemsWithSignatures() {
         MissingNames missing = new MissingNames();
         EntryPoints.describeUnknownSignatures(functionSignatures())
@@ -155,7 +167,7 @@ final class UserSources {
                 .orElse("");
     }
 
-    /** Appends the text of a source line to its location, such as {@code mteswap.c:57}, if it is in a C file. */
+    /** Appends the line's text to a location such as {@code mteswap.c:57}. A location in a header is left as it is. */
     String withSourceText(String location) {
         for (Path file : cFiles) {
             if (location.startsWith(file.getFileName() + ":")) {

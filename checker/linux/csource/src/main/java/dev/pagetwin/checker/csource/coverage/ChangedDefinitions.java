@@ -15,6 +15,8 @@ import java.util.Set;
  * <p>A definition has no code of its own, so line coverage cannot see it. It counts as tested when a basic block that
  * mentions it has run. The block may also mention it indirectly, through other definitions. {@link UntestedCodeReport}
  * supplies the tokens of the blocks that ran.
+ *
+ * <p>A {@link Unit} is one piece of parsed C, such as a definition or a statement. Its {@code words()} are its tokens.
  */
 public final class ChangedDefinitions {
     private record Definition(Path file, Unit unit) {}
@@ -24,7 +26,9 @@ public final class ChangedDefinitions {
     /** The definitions of all compiled files. */
     private final List<Unit> allDefinitions = new ArrayList<>();
 
-    /** The macros that the preprocessor has met, without white space. Macros behind a false {@code #if} are absent. */
+    /**
+     * The {@code #define} lines that the preprocessor has met, without white space. A false {@code #if} hides a line.
+     */
     private final Set<String> activeMacros = new HashSet<>();
 
     ChangedDefinitions(List<PatchedSources.Change> changes) {
@@ -34,12 +38,13 @@ public final class ChangedDefinitions {
             List<Unit> units = change.after().units();
             for (int i = 0; i < units.size(); i++) {
                 Unit unit = units.get(i);
-                boolean isGuard = i > 0 && isIncludeGuard(units.get(i - 1), unit);
                 if (!unit.is(Unit.Kind.DEFINITION)) {
                     continue;
                 }
+                boolean isIncludeGuard = i > 0 && isIncludeGuard(units.get(i - 1), unit);
+                // Each old unit can match only once, so a second copy of a definition counts as new.
                 boolean existedBefore = oldUnits.remove(unit.words());
-                if (!existedBefore && !isType(unit) && !isGuard) {
+                if (!existedBefore && !isType(unit) && !isIncludeGuard) {
                     changed.add(new Definition(change.patchedCopy(), unit));
                 }
             }
@@ -81,7 +86,7 @@ public final class ChangedDefinitions {
         file.units().stream().filter(unit -> unit.is(Unit.Kind.DEFINITION)).forEach(allDefinitions::add);
     }
 
-    /** Takes the output of the preprocessor, with its {@code #define} lines. */
+    /** Learns which macros are active, from preprocessor output that includes the {@code #define} lines. */
     public void addActiveMacros(String text) {
         text.lines().filter(line -> line.startsWith("#define")).forEach(line -> activeMacros.add(withoutSpaces(line)));
     }
@@ -113,6 +118,7 @@ public final class ChangedDefinitions {
         List<String> labels = new ArrayList<>();
         for (Definition definition : changed) {
             Unit unit = definition.unit();
+            // A macro behind a false #if was never compiled, even if code that ran mentions its name.
             boolean active = !isMacro(unit) || activeMacros.contains(withoutSpaces(unit));
             boolean used = active && !Collections.disjoint(namesOf(definition), tokensThatRan);
             if (!used && files.contains(definition.file())) {

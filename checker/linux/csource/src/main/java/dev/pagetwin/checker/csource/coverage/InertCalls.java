@@ -13,17 +13,22 @@ import java.util.regex.Pattern;
 /**
  * Finds calls of kernel functions whose effect the model cannot see, such as barriers and cache flushes.
  *
- * <p>These calls are <em>inert</em>: their stubs do nothing, or the model does their work anyway. A patch that removes
- * an inert call would pass every test, even if it breaks a real kernel. So {@link UntestedCodeReport} reports the
- * removal as untested.
+ * <p>These calls are <em>inert</em>. Either pagetwin replaces the function with a stub that does nothing, or the model
+ * does the function's work anyway. A patch that removes an inert call would pass every test, even if it breaks a real
+ * kernel. So {@link UntestedCodeReport} reports the removal as untested.
+ *
+ * <p>A {@link Unit} is one piece of parsed C, such as a statement. Its {@code words()} are its tokens.
  */
 final class InertCalls {
-    /** The names of the inert functions. The optional quote also finds an instruction in inline assembly. */
+    /** The names of the inert functions. A leading quote is allowed, to match inline assembly such as "dsb ish". */
     private static final Pattern INERT = Pattern.compile(
             "^\"?(smp_[rw]?mb|dsb|isb|membar|copy_page|flush_dcache_page|page_kasan_tag_reset|page_table_check_\\w+"
                     + "|__sync_icache_dcache|__sync_cache_and_tags|mte_sync_tags)\\b");
 
-    /** Flushes that leave out a barrier or a cache. Their stubs flush in full. */
+    /**
+     * TLB flushes, and flags for them, that leave out a barrier or the walk cache. pagetwin treats them as full
+     * flushes, so it cannot tell whether the weaker flush is enough.
+     */
     private static final Pattern WEAKER_FLUSH =
             Pattern.compile("^(\\w*flush_tlb\\w*_nosync|TLBF_NOSYNC|TLBF_NOWALKCACHE)$");
 
@@ -31,8 +36,8 @@ final class InertCalls {
      * A statement with an inert call.
      *
      * @param depth the number of branches and loops around it
-     * @param earlier the functions that are called before it in its own function
-     * @param later the functions that are called after it
+     * @param earlier the functions that the enclosing function calls before this statement
+     * @param later the functions that the enclosing function calls after this statement
      */
     private record Site(List<String> words, int depth, Set<String> earlier, Set<String> later) {
         /**
@@ -69,20 +74,23 @@ final class InertCalls {
      * cannot detect that these changes are harmful.
      */
     static List<String> weakenedBy(SourceFile before, SourceFile after) {
-        // Two multiset differences: the inert calls before the patch minus the calls after it, and the weaker flushes
-        // after the patch minus the flushes before it.
-        List<String> names = findNames(INERT, tokensOfCode(before));
-        findNames(INERT, tokensOfCode(after)).forEach(names::remove);
-        List<String> flushes = findNames(WEAKER_FLUSH, tokensOfCode(after));
-        findNames(WEAKER_FLUSH, tokensOfCode(before)).forEach(flushes::remove);
-        names.addAll(flushes);
+        // The inert calls that the patch removes: the calls in the old file, minus the calls in the new file.
+        List<String> weakened = findNames(INERT, tokensOfCode(before));
+        findNames(INERT, tokensOfCode(after)).forEach(weakened::remove);
+
+        // The weaker flushes that the patch adds: the flushes in the new file, minus the flushes in the old file.
+        List<String> addedFlushes = findNames(WEAKER_FLUSH, tokensOfCode(after));
+        findNames(WEAKER_FLUSH, tokensOfCode(before)).forEach(addedFlushes::remove);
+        weakened.addAll(addedFlushes);
+
+        // The inert calls in statements that the patch edits or moves.
         List<Site> patchedSites = sitesIn(after);
         for (Site old : sitesIn(before)) {
             if (patchedSites.stream().noneMatch(old::isKeptAs)) {
-                names.addAll(findNames(INERT, old.words()));
+                weakened.addAll(findNames(INERT, old.words()));
             }
         }
-        return names;
+        return weakened;
     }
 
     private static List<Site> sitesIn(SourceFile file) {
@@ -105,8 +113,9 @@ final class InertCalls {
         Set<String> names = new HashSet<>();
         for (Unit unit : units) {
             List<String> words = unit.words();
-            // A name before "(" is a call. Start one word later in a branch or loop, so that "if (" is not counted.
-            for (int index = unit.is(Unit.Kind.CONTROL) ? 2 : 1; index < words.size(); index++) {
+            // A name before "(" is a call. The exception is the keyword that opens a branch or loop, as in "if (".
+            int firstName = unit.is(Unit.Kind.CONTROL) ? 1 : 0;
+            for (int index = firstName + 1; index < words.size(); index++) {
                 if (words.get(index).equals("(") && words.get(index - 1).matches("\\w+")) {
                     names.add(words.get(index - 1));
                 }

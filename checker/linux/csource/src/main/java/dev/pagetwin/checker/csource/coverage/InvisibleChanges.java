@@ -14,11 +14,12 @@ import java.util.stream.Stream;
  * <ul>
  *   <li>barriers, flushes and other {@link InertCalls} that the patch removes or weakens;
  *   <li>edits of {@code #if} lines, since only one kernel configuration is compiled;
- *   <li>new casts to 32 bits, since the code is compiled for a 32-bit machine.
+ *   <li>new casts to 32 bits. The code is compiled to 32-bit WebAssembly, where a {@code long} has only 32 bits. So
+ *       such a cast loses nothing in the test, although it may in the kernel.
  * </ul>
  */
 final class InvisibleChanges {
-    /** A cast to a 32-bit type. In wasm32 a long has 32 bits too, so such a cast never loses anything here. */
+    /** A cast to a 32-bit type, such as {@code ( u32 )}, in a text with one space between tokens. */
     private static final Pattern NARROWING_CAST =
             Pattern.compile("(?<!sizeof )\\( ([us]32|int|unsigned|unsigned int) \\)");
 
@@ -29,6 +30,7 @@ final class InvisibleChanges {
         SourceFile before = change.before();
         SourceFile after = change.after();
         List<String> names = new ArrayList<>(InertCalls.weakenedBy(before, after));
+        // Report every #if that the patch removes or edits. Report a new #if only if it tests the kernel configuration.
         names.addAll(without(conditionsOf(before), conditionsOf(after)));
         for (String addedCondition : without(conditionsOf(after), conditionsOf(before))) {
             if (addedCondition.contains("CONFIG_")) {
@@ -58,6 +60,7 @@ final class InvisibleChanges {
 
     /** The {@code #if}, {@code #ifdef}, {@code #ifndef} and {@code #elif} lines of a file. */
     private static List<String> conditionsOf(SourceFile file) {
+        // A unit is one parsed statement or directive. In a directive, word 0 is the "#" and word 1 is the keyword.
         return file.units().stream()
                 .filter(unit ->
                         unit.is(Unit.Kind.CONDITIONAL) && unit.words().get(1).matches("(el)?if.*"))

@@ -17,7 +17,9 @@ import java.util.Map;
  */
 public final class PatchedSources {
     private final Path tree;
+    /** The directory with the patched copies. It has the same layout as the tree. */
     private final Path copies;
+    /** The paths, within the tree, of the files that the patch changes or adds. */
     private final List<String> names;
 
     /**
@@ -34,7 +36,7 @@ public final class PatchedSources {
         this.names = List.copyOf(texts.keySet());
         for (Map.Entry<String, String> text : texts.entrySet()) {
             Path copy = copies.resolve(text.getKey());
-            Files.createDirectories(copy.resolveSibling("."));
+            Files.createDirectories(directoryOf(copy));
             Files.writeString(copy, text.getValue(), StandardCharsets.ISO_8859_1);
         }
     }
@@ -69,9 +71,9 @@ public final class PatchedSources {
             SourceFile before = parse(tree.resolve(name));
             SourceFile after = parse(copy);
             if (!before.words().equals(after.words())) {
+                // withMacros gives a function's tokens together with the tokens of the macros that it uses.
                 List<List<String>> oldFunctions =
                         before.functions().stream().map(before::withMacros).toList();
-                // withMacros gives a function's tokens together with the tokens of the macros that it uses.
                 List<SourceFunction> changedFunctions = after.functions().stream()
                         .filter(function -> !oldFunctions.contains(after.withMacros(function)))
                         .toList();
@@ -101,8 +103,8 @@ public final class PatchedSources {
     }
 
     /**
-     * Returns the files that the patch adds and that must be compiled with {@code files}: all new headers, and the new
-     * C files in the directory of one of {@code files}.
+     * Returns the files that the patch adds and that must be compiled with {@code files}. These are all new headers,
+     * and each new C file that shares a directory with one of {@code files}.
      */
     public List<Path> addedFiles(List<Path> files) {
         return names.stream()
@@ -114,10 +116,15 @@ public final class PatchedSources {
     }
 
     private boolean isCFileBeside(Path path, List<Path> files) {
-        Path directory = path.resolveSibling(".");
+        Path directory = directoryOf(path);
         return path.toString().endsWith(".c")
                 && files.stream()
-                        .anyMatch(file ->
-                                patchedCopyOrOriginal(file).resolveSibling(".").equals(directory));
+                        .map(this::patchedCopyOrOriginal)
+                        .anyMatch(file -> directoryOf(file).equals(directory));
+    }
+
+    /** The directory that contains a file. Unlike {@link Path#getParent}, this is never null. */
+    private static Path directoryOf(Path file) {
+        return file.resolveSibling(".");
     }
 }

@@ -18,14 +18,20 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Gives a probe number to each basic block of the user's C files, and inserts the probes, for {@link SourceCoverage}.
- * It also marks the blocks that the patch changes. Blocks are compared by their tokens, so layout does not matter.
+ * Prepares the user's C files for measuring coverage, on behalf of {@link SourceCoverage}. It numbers their basic
+ * blocks, and inserts a <em>probe</em> at the start of each: the call {@code pt_enter(number)}, which records that the
+ * block ran.
+ *
+ * <p>It also marks the blocks that the user's patch changes, since those must run for the patch to count as tested.
+ * Blocks are compared by their tokens, so layout does not matter.
  *
  * <p>Probes go into the source text, because the optimiser leaves no trace of an empty or inlined function in the
  * assembly.
  */
 final class ProbeTable {
-    /** Matches a count in a signature, such as {@code int nr ,}. Group 2 is the parameter's name. */
+    /**
+     * Matches a parameter that is a count, such as {@code int nr ,} (one space between tokens). Group 2 is its name.
+     */
     private static final Pattern COUNT_PARAMETER =
             Pattern.compile("\\b(int|long|unsigned|size_t|u32|u64) (n|nr|nr_\\w+|num|num_\\w+|n?pages|count) [,)]");
 
@@ -48,6 +54,8 @@ final class ProbeTable {
                 .filter(change -> change.patchedCopy().equals(file))
                 .toList();
         List<Integer> firstLinesOfChangedFunctions = new ArrayList<>();
+        // The tokens of each block before the patch. A block is removed from this list when it is found in the new
+        // text.
         List<List<String>> unmatchedOldBlocks = new ArrayList<>();
         for (PatchedSources.Change change : changesOfFile) {
             change.changedFunctions().forEach(function -> firstLinesOfChangedFunctions.add(function.first()));
@@ -58,6 +66,7 @@ final class ProbeTable {
         int nextProbe = probeCount();
         for (SourceFunction function : parseFunctions(file, CFile.textOf(file))) {
             boolean isChanged = firstLinesOfChangedFunctions.contains(function.first());
+            // The coverage report covers all functions of a C file, but only the changed functions of a header.
             boolean isReported = isChanged || !file.toString().endsWith(".h");
             List<BasicBlock> blocks = BasicBlock.of(function);
             if (isReported || mentionsAny(function, changedNames)) {
@@ -68,14 +77,14 @@ final class ProbeTable {
                         isChanged,
                         isReported,
                         blocks,
-                        new BitSet(),
+                        /* changedBlocks= */ new BitSet(),
                         countParameterOf(function));
                 probedFunctions.add(probed);
                 nextProbe += probed.probeCount();
             }
             if (!isChanged) {
-                // Use up the old blocks of an unchanged function. Otherwise a new block elsewhere with the same text
-                // would be mistaken for old code.
+                // Match the blocks of an unchanged function first. Otherwise a new block elsewhere could match one of
+                // them by having the same text, and be mistaken for old code.
                 blocks.forEach(block -> unmatchedOldBlocks.remove(block.tokens()));
             }
         }
@@ -97,7 +106,10 @@ final class ProbeTable {
         return function.units().stream().anyMatch(unit -> !Collections.disjoint(names, unit.words()));
     }
 
-    /** The name of the parameter that counts pages or PTEs. Null if there is none, or the function is static. */
+    /**
+     * The name of the parameter that counts pages or PTEs. An extra probe records whether that count was ever above 1.
+     * Null if there is no such parameter, or if the function is static.
+     */
     private static @Nullable String countParameterOf(SourceFunction function) {
         // A parameter may be a function pointer, as in "void (*fn) (int nr)". Drop its own parameter list, so that its
         // "nr" is not mistaken for a count of this function.
@@ -109,8 +121,8 @@ final class ProbeTable {
 
     /**
      * Marks a block as changed if no block of {@code oldBlocks} has the same tokens. So a block that was only moved is
-     * not marked. Each old block can match only once. A block behind an assertion is never marked, since no passing run
-     * reaches it.
+     * not marked. Each old block can match only once. A block that runs only with a {@code WARN} or {@code BUG} is
+     * never marked, since no passing test reaches it.
      */
     private static void markChangedBlocks(ProbedFunction probed, List<List<String>> oldBlocks) {
         for (int i = 0; i < probed.blocks().size(); i++) {
@@ -131,17 +143,18 @@ final class ProbeTable {
             if (!function.name().equals(probed.function().name())) {
                 continue;
             }
-            List<BasicBlock> old = BasicBlock.of(function);
+            List<BasicBlock> oldBlocks = BasicBlock.of(function);
             // Block 0 is the function's entry, to which no block leads.
-            for (int index = 1; index < old.size(); index++) {
-                BasicBlock block = old.get(index);
-                // A block's guard is the branch condition or label in front of it. Look for an old block that has no
-                // guard, and that the patched function no longer has.
-                if (block.guard().isEmpty() && !currentBlocks.contains(block.tokens())) {
-                    BasicBlock leading = BasicBlock.leadingTo(old, index);
-                    int position = currentBlocks.indexOf(leading.tokens());
-                    if (position >= 0 && !leading.followsAssertion()) {
-                        probed.changedBlocks().set(position);
+            for (int index = 1; index < oldBlocks.size(); index++) {
+                BasicBlock block = oldBlocks.get(index);
+                // Skip a block with a guard: a condition or label in front of it. A deleted "if" needs no help here,
+                // because its condition was part of the previous block, which has therefore changed.
+                boolean isDeleted = !currentBlocks.contains(block.tokens());
+                if (isDeleted && block.guard().isEmpty()) {
+                    BasicBlock leading = BasicBlock.leadingTo(oldBlocks, index);
+                    int currentIndexOfLeading = currentBlocks.indexOf(leading.tokens());
+                    if (currentIndexOfLeading >= 0 && !leading.followsAssertion()) {
+                        probed.changedBlocks().set(currentIndexOfLeading);
                     }
                 }
             }

@@ -7,15 +7,19 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A C function with coverage probes. It has one probe for each basic block, and a last one that fires for a
- * <em>batch</em>: a call whose count of pages or PTEs is above 1. The probes have consecutive numbers.
+ * A C function whose coverage is measured. A <em>probe</em> is a call {@code pt_enter(number)} that pagetwin inserts,
+ * and that records its number when it runs.
+ *
+ * <p>The function has one probe for each basic block. One more probe fires for a <em>batch</em>: a call whose count of
+ * pages or PTEs is above 1. The probes have consecutive numbers, and the probe for a batch comes last.
  *
  * @param firstProbe the number of the probe at the function's entry
  * @param isChanged whether the patch adds or changes the function
  * @param isReported whether reports mention the function. An unchanged function of a header is not reported. It gets
  *     probes only so that we can tell whether it has used a macro or variable that the patch changes
  * @param changedBlocks the indices of the blocks that the patch adds, or whose code or condition it changes
- * @param countParameter the parameter that counts pages or PTEs, if the function is exported and has one
+ * @param countParameter the name of the parameter that counts pages or PTEs; null if there is none, or if the function
+ *     is static
  */
 record ProbedFunction(
         int firstProbe,
@@ -47,7 +51,7 @@ record ProbedFunction(
                 : call;
     }
 
-    /** Whether a changed block mentions the count. If so, the patch is tested only once a batch has run. */
+    /** Whether a changed block mentions the count parameter. If so, the patch counts as tested only after a batch. */
     boolean changesUseOfCount() {
         String parameter = countParameter;
         return parameter != null

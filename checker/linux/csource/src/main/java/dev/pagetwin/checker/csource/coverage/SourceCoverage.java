@@ -13,8 +13,9 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
 
 /**
- * Records which parts of the user's C code the tests have run. The compiler inserts a <em>probe</em>, the call
- * {@code pt_enter(number)}, at the start of each basic block, and the sandboxes report the probes that fire.
+ * Records which parts of the user's C code the tests have run. This class inserts a <em>probe</em>, the call {@code
+ * pt_enter(number)}, at the start of each basic block. The code then runs in WebAssembly sandboxes, which report the
+ * probes that fire.
  *
  * <ol>
  *   <li>{@link #addAll} numbers the blocks of the files, in a {@link ProbeTable}.
@@ -24,7 +25,7 @@ import java.util.function.BooleanSupplier;
  * </ol>
  */
 public final class SourceCoverage {
-    /** A function's test for a CPU feature. */
+    /** A C function's question whether the CPU has a feature. */
     private record FeatureTest(String function, String feature) {
         String describe(Set<Boolean> answers) {
             if (answers.size() > 1) {
@@ -47,7 +48,7 @@ public final class SourceCoverage {
     /** The probes that have fired in at least one run that passed. */
     private final Set<Integer> hitInPassingRuns = ConcurrentHashMap.newKeySet();
 
-    /** The probes that have fired in the run that this thread is making. */
+    /** The probes that have fired in this thread's current test run. */
     @SuppressWarnings("nullness:type.argument") // withInitial ensures that get() never returns null
     private final ThreadLocal<BitSet> hitInThisRun = ThreadLocal.withInitial(BitSet::new);
 
@@ -60,7 +61,7 @@ public final class SourceCoverage {
     /** Remarks on how the build departs from the user's files, for example that only part of a file was compiled. */
     private final Set<String> buildNotes = new ConcurrentSkipListSet<>();
 
-    /** Takes the changes of the patch; none without a patch. */
+    /** Takes the changes that the user's patch makes. The list is empty if there is no patch. */
     public SourceCoverage(List<PatchedSources.Change> changes) {
         this.changes = changes;
         this.definitions = new ChangedDefinitions(changes);
@@ -136,21 +137,21 @@ public final class SourceCoverage {
     }
 
     /**
-     * Forgets the blocks that ran only in failed runs. Used when runs fail without the patch too, since the unpatched
-     * code's failure may hide a bug of the patch in those blocks.
+     * Forgets the blocks that ran only in failed runs. Call this if the unpatched code fails too. Such a failure is not
+     * blamed on the patch, but it may hide a bug of the patch. So the blocks of those runs must not count as tested.
      */
     public void keepOnlyPassingRuns() {
         probesHit.retainAll(hitInPassingRuns);
     }
 
     /**
-     * Runs a trial and returns its result, but forgets the coverage that it adds. Failures in a trial are not reported,
-     * so the code that it runs must not count as tested.
+     * Runs an internal test and returns its result, but forgets the coverage that it adds. Failures in such a test are
+     * not reported to the user, so the code that it runs must not count as tested.
      */
-    public boolean runWithoutCoverage(BooleanSupplier trial) {
+    public boolean runWithoutCoverage(BooleanSupplier internalTest) {
         Set<Integer> before = Set.copyOf(probesHit);
         Set<Substitution> substitutedBefore = Set.copyOf(substitutions);
-        boolean result = trial.getAsBoolean();
+        boolean result = internalTest.getAsBoolean();
         probesHit.retainAll(before);
         substitutions.retainAll(substitutedBefore);
         return result;

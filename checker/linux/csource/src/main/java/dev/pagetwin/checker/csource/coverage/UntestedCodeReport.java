@@ -11,24 +11,42 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Describes what the tests recorded by a {@link SourceCoverage} have not reached. There are three texts: the full
- * {@link #notes}, their short form {@link #reservations}, and the {@link #untested} changes of the patch.
+ * Tells the user which parts of their C code were not tested, from the data that {@link SourceCoverage} has recorded.
+ * There are three texts:
+ *
+ * <ul>
+ *   <li>{@link #notes}: the full list;
+ *   <li>{@link #reservations}: a short form of that list, for the summary of a PASS;
+ *   <li>{@link #untested}: only the code that the user's patch changes.
+ * </ul>
+ *
+ * <p>The data comes from <em>probes</em>: numbered calls that pagetwin inserts at the start of each basic block. Some
+ * functions take a count of pages or PTEs. They have one more probe, which fires if the count is above 1.
  */
 public final class UntestedCodeReport {
-    /** The model calls this function in the middle of a PTE update, as another CPU might. The notes say if it ran. */
+    /**
+     * The model calls this C function in the middle of a PTE update, as another CPU might. The notes say whether it
+     * ran.
+     */
     private static final String LOCKLESS_READER = "contpte_ptep_get_lockless";
 
     private static final String COUNT_NEVER_ABOVE_ONE = "never called with a count above 1: ";
 
     private final ProbeTable probes;
+    /** The numbers of the probes that have fired. */
     private final Set<Integer> probesHit;
+
     private final List<PatchedSources.Change> changes;
+    /** The macros, constants and variables that the patch changes. */
     private final ChangedDefinitions definitions;
 
     /** Says for each test of a CPU feature whether the code ran with the feature, without it, or both. */
     private final List<String> featureNotes;
 
+    /** Remarks on how the build departs from the user's files, for example that only part of a file was compiled. */
     private final Set<String> buildNotes;
+
+    /** The kinds of work that pagetwin has done in place of the C code, such as TLB flushes. */
     private final Set<Substitution> substitutions;
 
     UntestedCodeReport(
@@ -76,16 +94,17 @@ public final class UntestedCodeReport {
      * names of each kind.
      */
     public List<String> reservations() {
-        // List the exported functions before the static (local) functions. A static function often goes uncalled only
-        // because the exported function that calls it was never called.
+        // List the exported functions before the static (local) ones. Often a static function was never called only
+        // because its exported caller was never called.
         Stream<ProbedFunction> uncalled = uncalledFunctions()
                 .sorted(Comparator.comparing(probed -> probed.function().local()));
         List<String> parts = new ArrayList<>(buildNotes);
+        // The "harness" is pagetwin's code around the user's C code.
         List<String> leftToHarness = Stream.concat(
                         substitutions.stream().sorted().map(Substitution::label), inertCalls())
                 .toList();
         if (!leftToHarness.isEmpty()) {
-            parts.add("left to the harness: " + Phrases.first(1, leftToHarness));
+            parts.add("left to the harness: " + Phrases.first(1, leftToHarness)); // names only the first item
         }
         addShortListing(parts, "never called: ", namesOf(uncalled));
         addShortListing(parts, COUNT_NEVER_ABOVE_ONE, namesOf(functionsNeverCalledWithCountAboveOne()));
@@ -122,14 +141,15 @@ public final class UntestedCodeReport {
     /** The changed macros, constants and variables that are mentioned by no code that ran. */
     private Stream<String> unusedChangedDefinitions() {
         Set<String> used = new HashSet<>(tokensThatRan());
-        // Linux announces an arch function with "#define f f", so calling the function counts as a use of that macro.
+        // Linux announces an arch function f with "#define f f". The body of f need not mention that macro. So add the
+        // signature of each function that was called, which makes a call of f count as a use of the macro.
         reportedFunctions()
                 .filter(this::wasCalled)
                 .forEach(probed -> used.addAll(probed.function().signature().words()));
         return definitions.describeUnused(probes.files(), used).stream();
     }
 
-    /** The functions that reports may mention. */
+    /** The functions that reports may mention: all but the unchanged functions of headers. */
     private Stream<ProbedFunction> reportedFunctions() {
         return probes.functions().filter(ProbedFunction::isReported);
     }
@@ -175,8 +195,9 @@ public final class UntestedCodeReport {
     }
 
     /**
-     * The tokens of the blocks that ran. For each function that was called, the tokens of its variable declarations
-     * ({@link Unit#isStructural}) are added too.
+     * The tokens of the blocks that ran. Declarations without a value are in no block, but may use a macro, as in
+     * {@code char tags[TAG_BYTES];}. So their tokens are added too, for each function that was called ({@link
+     * Unit#isStructural} selects them).
      */
     private List<String> tokensThatRan() {
         List<String> tokens = new ArrayList<>();

@@ -22,8 +22,9 @@ import java.util.regex.Pattern;
 /**
  * Lists the names that a C file defines and uses, and can cut the file down to some of its functions.
  *
- * <p>The file is read in two ways. {@link SourceFile} parses its tokens. {@link ScannedDefinition#scan} gives the line
- * range of each definition, and still works if the file has a syntax error.
+ * <p>The file is read in two ways. {@link SourceFile} parses it into {@link Unit}s, such as statements and definitions,
+ * whose {@code words()} are their tokens. {@link ScannedDefinition#scan} looks only at the layout of the lines. It
+ * gives the line range of each function and variable, and still works if the file has a syntax error.
  */
 public final class CFile {
     private static final Pattern WORD = Pattern.compile("\\b[A-Za-z_]\\w*\\b");
@@ -36,8 +37,9 @@ public final class CFile {
             Pattern.compile("[\\w *]+ (\\w+) \\( .*|extern [\\w *]+ (\\w+) (?:\\[.*)?;");
 
     /**
-     * Matches the start of a definition that the linker does not see. The alternatives are a macro, a typedef, a static
-     * definition, a struct or union, and an enumerator. The text must have one space between tokens.
+     * Matches the start of a definition that the linker does not see. The text must have one space between tokens. In
+     * order, the alternatives match {@code #define}, {@code typedef}, {@code static} or {@code inline static},
+     * <code>struct page {</code>, and an enumerator such as {@code RED} or {@code RED = 1}.
      */
     private static final Pattern NOT_GLOBAL =
             Pattern.compile("#|typedef |(\\w+ )*static |(struct|union) \\w+ \\{|\\w+( =|$)");
@@ -65,8 +67,8 @@ public final class CFile {
     /** Maps function names to signatures, which have one space between words. */
     public Map<String, String> functionSignatures() {
         Map<String, String> signatures = new HashMap<>();
-        // A stray bracket hides functions from the parser, but not from the scan. With the scan's results, such a file
-        // still reaches clang, which reports the real error.
+        // A stray bracket hides functions from the parser, but not from the scan, so use the results of both. Otherwise
+        // pagetwin would complain that the file has no functions, before clang could report the real error.
         for (ScannedDefinition definition : scannedDefinitions) {
             if (definition.isFunction()) {
                 signatures.put(definition.name(), joinTokensWithSpaces(definition.head()));

@@ -19,7 +19,10 @@ record ScannedDefinition(int firstLine, int lastLine, String head, String name, 
     /** Matches a name before a parenthesis. The first match in a signature is the function's name. */
     private static final Pattern FUNCTION = Pattern.compile("(\\w+)\\s*\\(");
 
-    /** A variable that a macro defines, such as {@code static DEFINE_XARRAY(mte_pages);}. The group is its name. */
+    /**
+     * A variable that a macro defines, such as {@code static DEFINE_XARRAY(mte_pages);}. The group is the variable's
+     * name. It is taken to be the macro's last argument that is a single word.
+     */
     private static final Pattern VARIABLE_FROM_MACRO =
             Pattern.compile("^(?:static\\s+)?\\w+\\(\\s*(?:.*,\\s*)?(\\w+)\\s*[,)].*", Pattern.DOTALL);
 
@@ -70,8 +73,8 @@ record ScannedDefinition(int firstLine, int lastLine, String head, String name, 
     }
 
     /**
-     * Whether a line ends the definition of a variable. A semicolon does that. A macro call may lack its semicolon, so
-     * a closing parenthesis also does if a blank line follows.
+     * Whether a line ends the definition of a variable. Usually such a line ends in a semicolon. But a macro call may
+     * lack the semicolon, so a closing parenthesis counts too, if a blank line follows.
      */
     private static boolean endsVariable(List<String> lines, int index) {
         String line = lines.get(index);
@@ -109,7 +112,7 @@ record ScannedDefinition(int firstLine, int lastLine, String head, String name, 
             return macro.group(1);
         }
         Matcher variable = VARIABLE.matcher(definition);
-        // A definition with a parenthesis is taken for a prototype.
+        // Text with a parenthesis is taken for a function prototype, and not for a variable.
         return !definition.contains("(") && variable.find() ? variable.group(1) : null;
     }
 
