@@ -9,27 +9,33 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The tags of the model's pages, as SPARC's load and store instructions see them in an {@link AdiSandbox}.
+ * Implements SPARC's instructions that load and store memory tags, on the pages of pagetwin's Java model. The kernel's
+ * C code runs in an {@link AdiSandbox}, and uses these instructions in its <em>hooks</em>: the functions that save a
+ * page's tags at swap-out and restore them at swap-in.
  *
- * <p>The C code sees one tag for each <em>block</em> of a page, and the model has one tag for each <em>granule</em>. If
- * a page has more blocks than granules, the granules repeat: block {@code b} has the tag of granule
- * {@code b % granules}.
+ * <p>The C code and the model divide a page differently. The C code sees one tag for each <em>block</em>, and the model
+ * has one tag for each <em>granule</em>. If a page has more blocks than granules, the granules repeat. For example,
+ * with 2 granules, the even blocks have the tag of granule 0, and the odd blocks have the tag of granule 1.
  */
 final class AdiBlockTags {
     /** The bytes that one tag covers. Real hardware has 64-byte blocks. Ours are smaller, like the model's pages. */
     static final int BLOCK_BYTES = 8;
 
-    /** A scratch PFN outside the model. Restoring to it reveals the tags saved for an address. */
+    /**
+     * The PFN of the <em>scratch page</em>, which is not part of the model. To find out which tags the C code has
+     * saved, pagetwin makes the C code restore them to this page, and then calls {@link #readScratchPage}.
+     */
     static final int SCRATCH_PFN = 1 << 16;
 
     /**
-     * The fewest blocks in a page. A byte holds two tags, so the tags of the smallest page take {@link #BLOCK_BYTES}
-     * bytes. With fewer blocks, the kernel would round the size of a small tag buffer down to zero.
+     * The fewest blocks in a page. The kernel rounds the size of a small tag buffer down, so the tags of one page must
+     * take at least {@link #BLOCK_BYTES} bytes, or the size would become zero. A byte holds two tags.
      */
     private static final int MIN_BLOCKS = 2 * BLOCK_BYTES;
 
     private static final int TAG_MASK = 0xf;
 
+    /** Gives access to the model's pages and sizes. */
     private final ArchEnv env;
 
     /** A buffer for the tags of one page of the model, two granules to a byte. */
@@ -39,8 +45,8 @@ final class AdiBlockTags {
     private final byte[] scratchTags;
 
     /**
-     * The tag of each block of the pages that the running hook has written to, by PFN. The C code writes one block at a
-     * time, so the model gets these tags only when the hook ends.
+     * The pages that the running hook has written to. Maps a PFN to the tag of each block. The C code writes one block
+     * at a time, so the tags are collected here, and go to the model when the hook ends.
      */
     private final Map<Integer, byte[]> pendingBlockTags = new HashMap<>();
 
@@ -51,8 +57,8 @@ final class AdiBlockTags {
     }
 
     /**
-     * Returns {@code PAGE_SHIFT} for the smallest page that has a block for each granule, and at least
-     * {@link #MIN_BLOCKS}.
+     * Returns the C code's {@code PAGE_SHIFT}. Its pages are as small as possible, but have at least as many blocks as
+     * there are granules, and at least {@link #MIN_BLOCKS} blocks.
      */
     static int pageShift(int granules) {
         int leastBytes = BLOCK_BYTES * Math.max(MIN_BLOCKS, granules);
@@ -113,14 +119,14 @@ final class AdiBlockTags {
         pendingBlockTags.clear();
     }
 
-    /** Hands the tags that the running hook has stored to the model. */
+    /** Copies the tags that the running hook has stored into the model. */
     void commitPendingStores() {
         pendingBlockTags.forEach(this::writeBack);
     }
 
     /**
-     * Hands a page's new tags to the model. All blocks that stand for one granule must agree. The tags of the scratch
-     * page go to {@link #scratchTags} instead, and are not checked.
+     * Copies a page's new tags into the model. All blocks of one granule must have the same tag, or else the C code has
+     * made up tags. The tags of the scratch page go to {@link #scratchTags} instead, and are not checked.
      */
     private void writeBack(int pfn, byte[] blocks) {
         int granules = env.geometry().granules();

@@ -12,17 +12,20 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
 /**
- * Runs SPARC's own {@code adi_64.c} as the model's store for the memory tags of swapped-out pages. ADI (Application
- * Data Integrity) is SPARC's memory tagging. Each arch hook of this class calls a C function in an {@link AdiSandbox}.
+ * Lets pagetwin's model use SPARC's own {@code adi_64.c} to save and restore the memory tags of swapped-out pages. ADI
+ * (Application Data Integrity) is SPARC's memory tagging. The model calls the <em>arch hooks</em> of this class where
+ * Linux would call the architecture. Each hook calls a C function, which runs as WebAssembly in an {@link AdiSandbox}.
  *
  * <p>The kernel keeps the saved tags in tag buffers. Each mm has a page of descriptors, and each descriptor assigns one
  * buffer to a range of virtual addresses.
+ *
+ * <p>In this class, {@code mm} is the number of a process, and {@code va} is the number of a virtual page.
  */
 final class AdiInC extends Adi {
     /** The size of a descriptor in the sandbox. */
     private static final int DESCRIPTOR_BYTES = 16;
 
-    /** A field of a descriptor. The C function {@code look} identifies a field by its ordinal. */
+    /** A field of a descriptor. {@link #readDescriptor} passes its ordinal to the C code, so the order matters. */
     private enum DescriptorField {
         /** How many pages have tags saved in the descriptor's buffer. */
         USERS,
@@ -99,10 +102,11 @@ final class AdiInC extends Adi {
     // ---- state inspection
 
     /**
-     * Writes the tags that are saved for a virtual page to {@code out}, one byte per granule. Returns false if none are
-     * saved. The slot is ignored, because ADI saves tags by process and address.
+     * Writes the tags that are saved for a virtual page to {@code out}, one tag per byte. Returns false if none are
+     * saved.
      *
-     * @param mm negative if no process has a swap entry for the slot
+     * @param mm a process that has a swap entry for the slot, or a negative number if there is none
+     * @param slot the page's swap slot. It is ignored, because ADI saves tags by process and address
      * @throws Trap if the C code crashes or hangs
      */
     @Override
@@ -127,8 +131,8 @@ final class AdiInC extends Adi {
     }
 
     /**
-     * Reports the descriptors whose user count is too high. Each user should be one swap or migration entry in the
-     * descriptor's address range.
+     * Reports the descriptors that hold leaked tags. A page needs its saved tags only while its PTE is a swap or
+     * migration entry. So a descriptor must not count more users than its address range has such entries.
      *
      * @throws Trap if the C code crashes or hangs
      */
@@ -140,9 +144,9 @@ final class AdiInC extends Adi {
         for (int mm = 0; mm < env().geometry().mms(); mm++) {
             for (int i = 0; i < descriptors(); i++) {
                 long users = readDescriptor(mm, i, DescriptorField.USERS);
-                int nonPresent = users == 0 ? 0 : countSwapAndMigrationEntries(mm, i);
-                if (users > nonPresent) {
-                    report.accept("descriptor " + i + " of mm " + mm + ": " + users + " users for " + nonPresent
+                int entries = users == 0 ? 0 : countSwapAndMigrationEntries(mm, i);
+                if (users > entries) {
+                    report.accept("descriptor " + i + " of mm " + mm + ": " + users + " users for " + entries
                             + " swap or migration entries");
                 }
             }
@@ -150,9 +154,8 @@ final class AdiInC extends Adi {
     }
 
     private int countSwapAndMigrationEntries(int mm, int descriptor) {
-        long lastPage = Math.min(
-                readDescriptor(mm, descriptor, DescriptorField.LAST_PAGE),
-                env().geometry().vas() - 1);
+        int lastPageOfModel = env().geometry().vas() - 1;
+        long lastPage = Math.min(readDescriptor(mm, descriptor, DescriptorField.LAST_PAGE), lastPageOfModel);
         int count = 0;
         for (int va = (int) readDescriptor(mm, descriptor, DescriptorField.FIRST_PAGE); va <= lastPage; va++) {
             long pte = env().pte(mm, Ids.vpn(va));
@@ -173,7 +176,7 @@ final class AdiInC extends Adi {
         return AdiBlockTags.pageBytes(env().geometry().granules()) / DESCRIPTOR_BYTES;
     }
 
-    // ---- snapshots
+    // ---- snapshots of the C code's state, with which a search returns to an earlier state
 
     @Override
     public long[] save() {

@@ -14,10 +14,13 @@ import java.util.Set;
 import run.endive.runtime.ByteArrayMemory;
 
 /**
- * The WebAssembly sandbox in which {@link AdiInC} runs SPARC's {@code adi_64.c}. This class implements what the C code
- * calls: memory allocation, locks, and the instructions that load and store tags.
+ * The WebAssembly sandbox in which {@link AdiInC} runs SPARC's {@code adi_64.c}, the kernel code that saves and
+ * restores the tags of swapped pages. pagetwin's model calls that code through a few C functions, the <em>hooks</em>.
+ * This class implements what the C code calls in turn: memory allocation, locks, and the instructions that load and
+ * store tags.
  *
- * <p>At the end of each call, it takes a snapshot of the C state. A search uses snapshots to return to earlier states.
+ * <p>At the end of each hook, this class takes a snapshot of the C state. A search for bugs uses the snapshots to
+ * return to earlier states.
  */
 final class AdiSandbox {
     /** The size in pages of the kernel's largest tag buffer. */
@@ -29,17 +32,19 @@ final class AdiSandbox {
     /** {@code ASI_MCD_REAL}: the address space identifier (ASI) with which a load or store reaches the tags. */
     private static final int TAG_ASI = 0x90;
 
+    /** Gives access to the model's pages and sizes. */
     private final ArchEnv env;
+
     private final SourceCoverage coverage;
     private final AdiBlockTags blockTags;
     private final WasmInstance instance;
     private final LocksInC locks;
     private final Heap heap;
 
-    /** The C code's heap and lock orders after the latest call. */
+    /** The C state after the latest hook: the globals, the heap, and the orders in which locks have been taken. */
     private long[] snapshot = LocksInC.SNAPSHOT_AT_BOOT;
 
-    /** Whether the running call only reads saved tags for the checker, and will be rolled back. */
+    /** Whether {@link #peekSavedTags} is running. */
     private boolean isInspecting;
 
     /** Whether the model may make the allocations of the running call fail. */
@@ -57,23 +62,25 @@ final class AdiSandbox {
                 importHandlers(),
                 ByteArrayMemory::new);
         this.locks = new LocksInC(instance.memory()::readCString);
-        instance.export("start").call();
-        // Saved tags can look like pointers into a buffer, so only the start of an allocation is taken for a pointer.
+        instance.export("start").call(); // enables ADI in the C code
+        // A snapshot finds the pointers in the heap by their values. Saved tags can look like a pointer into the middle
+        // of a buffer, so only the start address of an allocation counts as a pointer.
         this.heap = Heap.ofSandbox(instance, heapBytes, Heap.PointerTargets.TO_START);
         if (!reportsLeaks) {
             heap.ignoreLeaks();
         }
     }
 
-    /** Compiler defines for the given number of granules per page. */
+    /** The compiler's {@code -D} options for a model with this many granules, that is, tags per page. */
     static List<String> defines(int granules) {
         return List.of(
                 "-DPAGE_SHIFT=" + AdiBlockTags.pageShift(granules), "-DPT_ADI_BLOCK=" + AdiBlockTags.BLOCK_BYTES);
     }
 
-    /** Room in each mm for a page of descriptors, and for a tag buffer per virtual page. */
+    /** The size of the heap. Each mm needs a page of descriptors, and at worst a tag buffer for each virtual page. */
     private static int heapBytes(Geometry geometry) {
-        int pages = geometry.mms() * (1 + geometry.vas() * BUFFER_PAGES);
+        int virtualPagesPerMm = geometry.vas();
+        int pages = geometry.mms() * (1 + virtualPagesPerMm * BUFFER_PAGES);
         return (pages << AdiBlockTags.pageShift(geometry.granules())) + SPARE_HEAP_BYTES;
     }
 
@@ -95,8 +102,9 @@ final class AdiSandbox {
     }
 
     /**
-     * Writes the tags that are saved for a virtual page to {@code out}, one byte per granule. They are read by
-     * restoring them to a scratch page. That call does not count for coverage, and its changes to the heap are undone.
+     * Writes the tags that are saved for a virtual page to {@code out}, one tag per byte. To get them, it makes the C
+     * code restore them to a scratch page outside the model. That call does not count for coverage, and its changes to
+     * the heap are undone.
      */
     void peekSavedTags(int mm, int va, byte[] out) {
         isInspecting = true;
@@ -118,7 +126,7 @@ final class AdiSandbox {
 
     // ---- calls from C
 
-    /** The imports that the Java host implements. */
+    /** The names of the functions that the C code may import from Java. */
     static Set<String> knownImports() {
         return Set.of(
                 "alloc",
@@ -146,9 +154,13 @@ final class AdiSandbox {
             locks.forgetLocksIn(address, freedBytes);
             return 0;
         });
-        handlers.put("lock", args -> locks.lock((int) args[0], (int) args[1], (int) args[2], isInspecting) ? 1 : 0);
+        // lock(address, modeBits, callSite) returns 0 if a trylock fails. callSite is for error messages.
+        handlers.put("lock", args -> {
+            boolean acquired = locks.lock((int) args[0], (int) args[1], (int) args[2], isInspecting);
+            return acquired ? 1 : 0;
+        });
         handlers.put("unlock", args -> {
-            locks.unlock((int) args[0], (int) args[1]);
+            locks.unlock(/* address= */ (int) args[0], /* callSite= */ (int) args[1]);
             return 0;
         });
         handlers.put("done", args -> endHook());
@@ -177,6 +189,7 @@ final class AdiSandbox {
             // Tell the coverage report that the failure of this allocation is never tested.
             coverage.recordSubstitution(Substitution.RELIABLE_ALLOCATION);
         }
+        // The model decides: allocTagBuffer() returns false if it wants this allocation to fail.
         boolean injectsFailure = allocationsMayFail && !env.allocTagBuffer();
         if (injectsFailure) {
             return Heap.NULL;

@@ -18,7 +18,11 @@ import java.util.stream.Stream;
 final class AsmCalls {
     static final String PREFIX = "pt_asm_";
 
-    /** The operands that the host's {@code ldxa} and {@code stxa} expect, without white space. */
+    /**
+     * The operands, without white space, that a template must have for the Java versions of {@code ldxa} and
+     * {@code stxa} to be right. {@code $0}, {@code $1} and {@code $2} are the value, the address and the ASI (address
+     * space identifier).
+     */
     private static final Map<String, String> OPERANDS = Map.of("ldxa", "[$1]$2,$0", "stxa", "$0,[$1]$2");
 
     /** A quoted string of the IR. The group is its contents. */
@@ -30,7 +34,7 @@ final class AsmCalls {
     private static final Pattern ASM = Pattern.compile(
             "((?:tail )?call) (\\S+) asm (?:sideeffect )?" + TEXT + ", " + TEXT + "\\((.*?)\\)(?: #\\d+)?(.*)");
 
-    /** The value that follows an argument's type. */
+    /** Matches the value after an argument's type, such as the {@code %5} in {@code i32 %5}. */
     private static final Pattern VALUE = Pattern.compile(" (?:%|@|-?\\d|undef|poison|null|true|false).*");
 
     private AsmCalls() {}
@@ -71,17 +75,20 @@ final class AsmCalls {
     }
 
     /**
-     * Returns the function's name for an assembly template, in which the IR writes a tab as {@code \09} and a newline
-     * as {@code \0A}. A template with several instructions, or with unexpected operands, gets a name that Java does not
-     * implement, so the file is refused later.
+     * Returns the name of the function that replaces an assembly template, such as {@code pt_asm_ldxa}. A template with
+     * several instructions gets a name such as {@code pt_asm_membar_ldxa}. Unexpected operands give a name such as
+     * {@code pt_asm_ldxa_with_other_operands}. Java implements neither, so the C file is then refused at link time.
      */
     private static String nameOf(String template) {
         List<String> mnemonics = new ArrayList<>();
-        for (String instruction : template.replace("\\09", " ").split("\\\\0A|;", -1)) {
+        // The IR writes a tab as \09 and a newline as \0A. A newline or a semicolon ends an instruction.
+        String[] instructions = template.replace("\\09", " ").split("\\\\0A|;", -1);
+        for (String instruction : instructions) {
             if (!instruction.isBlank()) {
                 String mnemonic = instruction.strip().split("\\W", 2)[0];
                 String operands = instruction.replace(" ", "").substring(mnemonic.length());
-                boolean hasExpectedOperands = operands.equals(OPERANDS.getOrDefault(mnemonic, operands));
+                String requiredOperands = OPERANDS.get(mnemonic);
+                boolean hasExpectedOperands = requiredOperands == null || operands.equals(requiredOperands);
                 mnemonics.add(hasExpectedOperands ? mnemonic : mnemonic + "_with_other_operands");
             }
         }

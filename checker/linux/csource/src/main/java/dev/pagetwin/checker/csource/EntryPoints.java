@@ -6,16 +6,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Lists the entry points of the user's C files, which are the functions that pagetwin calls, and checks their parameter
- * types.
+ * Lists the <em>entry points</em> of the kernel C files that the user wants to test, and checks their parameter types.
+ * An entry point is a function of those files that pagetwin calls.
  *
- * <p>The calls are made by export wrappers: small C functions of pagetwin that Java can call. To WebAssembly a page, a
- * folio, a swap entry and a count are all the same type, so the linker would let a call with wrong arguments through.
+ * <p>Java calls each entry point through a small C <em>wrapper</em> that belongs to pagetwin. The wrapper's arguments
+ * must fit the entry point, but the linker cannot check that: in WebAssembly, a page, a folio, a swap entry and a count
+ * all have the same type. So this class compares the types as they are written in the source.
  */
 final class EntryPoints {
     /**
-     * If the files do not define a hook of core mm, pagetwin calls an arm64 function in its place. This maps each such
-     * fallback function to its hook.
+     * Maps each <em>fallback</em> to the hook that it stands in for. A hook is an {@code arch_*} function that the
+     * kernel's generic mm code calls. If the user's files do not define the hook, the wrapper calls the fallback.
      */
     static final Map<String, String> HOOK_BY_FALLBACK = Map.of(
             "mte_save_tags", "arch_prepare_to_swap",
@@ -60,31 +61,35 @@ final class EntryPoints {
         return String.join(", ", types);
     }
 
-    /** Whether the function that serves as a hook takes a folio. */
-    static boolean takesFolio(Map<String, String> functions, String hook, String fallback) {
-        String signature = functions.getOrDefault(hook, functions.getOrDefault(fallback, "()"));
+    /** Whether a hook takes a folio. If the hook is not defined, the answer is about its fallback. */
+    static boolean takesFolio(Map<String, String> signatureByName, String hook, String fallback) {
+        String signature = signatureByName.getOrDefault(hook, signatureByName.getOrDefault(fallback, "()"));
         return parameterTypes(signature).endsWith("struct folio *");
     }
 
-    /** Whether an export wrapper calls {@code name}. {@code functions} has the signatures of all defined functions. */
-    static boolean isCalled(String name, Map<String, String> functions) {
+    /**
+     * Whether a wrapper calls the function {@code name}.
+     *
+     * @param signatureByName all functions that the user's files define
+     */
+    static boolean isCalled(String name, Map<String, String> signatureByName) {
         String hook = HOOK_BY_FALLBACK.get(name);
-        boolean isUnneededFallback = hook != null && functions.containsKey(hook);
+        boolean isUnneededFallback = hook != null && signatureByName.containsKey(hook);
         return PARAMETERS.containsKey(name) && !isUnneededFallback;
     }
 
-    /** A line for each entry point whose parameters the wrappers cannot supply, by its name. */
-    static Map<String, String> describeUnknownSignatures(Map<String, String> functions) {
-        Map<String, String> lines = new TreeMap<>();
-        functions.forEach((name, signature) -> {
+    /** Finds the entry points whose parameters no wrapper can supply. Maps the name of each to an error message. */
+    static Map<String, String> describeUnknownSignatures(Map<String, String> signatureByName) {
+        Map<String, String> messageByName = new TreeMap<>();
+        signatureByName.forEach((name, signature) -> {
             List<String> expected = PARAMETERS.get(name);
-            if (expected != null && isCalled(name, functions) && !expected.contains(parameterTypes(signature))) {
-                lines.put(
+            if (expected != null && isCalled(name, signatureByName) && !expected.contains(parameterTypes(signature))) {
+                messageByName.put(
                         name,
                         name + " takes (" + parameterTypes(signature) + "), but pagetwin can only call it with ("
                                 + String.join(") or (", expected) + ")");
             }
         });
-        return lines;
+        return messageByName;
     }
 }

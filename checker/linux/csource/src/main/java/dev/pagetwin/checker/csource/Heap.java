@@ -5,24 +5,31 @@ import dev.pagetwin.checker.csource.wasm.WasmInstance;
 import run.endive.runtime.Memory;
 
 /**
- * The dynamic memory of C code in a WebAssembly sandbox. {@link HeapChunks} implements {@code kzalloc} and
- * {@code kfree}. {@link HeapSnapshots} saves and restores the allocations and the global variables, so that a search
- * can return to an earlier state.
+ * The dynamic memory of kernel C code that runs in a WebAssembly sandbox. {@link HeapChunks} implements {@code kzalloc}
+ * and {@code kfree}. {@link HeapSnapshots} saves and restores the allocations and the global variables, so that a
+ * search for bugs can return to an earlier state.
+ *
+ * <p>A snapshot is made much as a copying garbage collector works. It follows the pointers from the globals, gives the
+ * allocations new addresses, and adjusts the pointers. The types of the C data are unknown, so any word whose value is
+ * the address of allocated memory is taken for a pointer.
  */
 final class Heap {
-    /** Where a pointer that is stored in an allocation may point. A global may always point anywhere. */
+    /**
+     * Which words in an allocation a snapshot takes for pointers. For global variables, {@link #ANYWHERE} always
+     * applies.
+     */
     enum PointerTargets {
-        /** To any byte of an allocation, as with an embedded list head. */
+        /** The address of any byte of an allocation. This is needed for a pointer to an embedded list head. */
         ANYWHERE,
 
         /**
-         * Only to the first byte of an allocation. This is for C code with large allocations, where plain data such as
-         * tags or user addresses often looks like a pointer into the middle of one.
+         * Only the address of an allocation's first byte. This is for C code with large allocations, where plain data
+         * such as tags or user addresses often looks like a pointer into the middle of an allocation.
          */
         TO_START
     }
 
-    /** The heap's base: above the stack and globals, at an address unlikely to occur as data. */
+    /** The heap's first address. It lies above the stack and globals, and is a value that plain data rarely has. */
     static final int BASE = 0x0002f5a0;
 
     /** C's null pointer. */
@@ -77,9 +84,8 @@ final class Heap {
     }
 
     /**
-     * Runs calls into C, and then undoes all that they wrote, by copying the raw bytes back. {@link #save} and
-     * {@link #load} are not used for this: saved tags can look like a pointer, and {@link #save} would then change
-     * them.
+     * Runs calls into C, and then undoes all their writes by copying the raw bytes back. A snapshot would not do here:
+     * if plain data such as tags looked like a pointer, the snapshot would adjust it, and so change the data.
      */
     void rollBack(Runnable calls) {
         byte[] globals = memory.readBytes(globalsStart, globalsBytes);
@@ -87,12 +93,12 @@ final class Heap {
         memory.write(globalsStart, globals, 0, globals.length);
     }
 
-    /** Takes a snapshot. Throws {@link Trap} if an allocation is unreachable. */
+    /** Takes a snapshot. Throws {@link Trap} if an allocation has leaked, that is, if no pointer leads to it. */
     long[] save() {
         return snapshots.save(reportsLeaks);
     }
 
-    /** Makes {@link #save} free an unreachable allocation, and not throw. */
+    /** Makes {@link #save} free a leaked allocation instead of throwing. */
     void ignoreLeaks() {
         reportsLeaks = false;
     }

@@ -5,8 +5,9 @@ import java.util.Arrays;
 import run.endive.runtime.Memory;
 
 /**
- * The allocator of a {@link Heap}. It divides the heap into chunks of 16 bytes, and gives consecutive chunks to each
- * allocation. An allocation is identified by the index of its first chunk.
+ * Implements {@code kzalloc} and {@code kfree} for kernel C code that runs in a WebAssembly sandbox. It divides the
+ * sandbox's {@link Heap} into chunks of 16 bytes, and gives consecutive chunks to each allocation. An allocation is
+ * identified by the index of its first chunk.
  */
 final class HeapChunks {
     static final int CHUNK_BYTES = 16;
@@ -25,12 +26,15 @@ final class HeapChunks {
 
     private final Memory memory;
 
-    /** For each chunk: the size in bytes of the allocation that starts there, or {@link #FREE} or {@link #INTERIOR}. */
+    /**
+     * For each chunk: the size in bytes of the allocation that starts there, or {@link #FREE} or {@link #INTERIOR}. For
+     * example, an allocation of 40 bytes has the entries 40, INTERIOR, INTERIOR.
+     */
     private final int[] sizeAt;
 
     private int liveAllocations;
 
-    /** All chunks from this index on are free. */
+    /** The high-water mark: all chunks from this index on are free. */
     private int chunksTouched;
 
     HeapChunks(Memory memory, int heapBytes) {
@@ -52,7 +56,7 @@ final class HeapChunks {
                 memory.fill((byte) 0, addressOf(start), addressOf(start + chunksNeeded));
                 return addressOf(start);
             }
-            // Go on behind the chunk that is in use.
+            // The chunk at start + freeChunks is in use. Continue after it.
             start += freeChunks + 1;
         }
         return Heap.NULL;
@@ -87,7 +91,7 @@ final class HeapChunks {
         chunksTouched = 0;
     }
 
-    /** Allocates behind all chunks that were used so far, without clearing the memory. Returns the address. */
+    /** Allocates at the high-water mark, without clearing the memory. Returns the address. */
     int append(int bytes) {
         int start = chunksTouched;
         markAllocated(start, bytes);
@@ -108,7 +112,7 @@ final class HeapChunks {
         liveAllocations = allocations;
     }
 
-    /** The first chunk of the allocation whose chunks contain this address, or {@link #NO_CHUNK}. */
+    /** Returns the first chunk of the allocation that contains this address, or {@link #NO_CHUNK}. */
     int allocationAround(int address) {
         int chunk = chunkOf(address);
         if (chunk == NO_CHUNK || sizeAt[chunk] == FREE) {
@@ -137,7 +141,7 @@ final class HeapChunks {
         return liveAllocations;
     }
 
-    /** The index from which on all chunks are free. */
+    /** The high-water mark: all chunks from this index on are free. */
     int chunksTouched() {
         return chunksTouched;
     }

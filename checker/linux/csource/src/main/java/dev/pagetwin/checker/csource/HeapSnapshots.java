@@ -6,7 +6,8 @@ import java.util.Arrays;
 import run.endive.runtime.Memory;
 
 /**
- * Takes and restores the snapshots of a {@link Heap}. A snapshot holds the C code's global variables and allocations.
+ * Takes and restores snapshots of the global variables and the {@link Heap} of C code in a WebAssembly sandbox. A
+ * search for bugs uses them to return to earlier states, and to recognise a state that it has seen before.
  *
  * <p>{@link #save} works like a copying garbage collector:
  *
@@ -21,9 +22,13 @@ import run.endive.runtime.Memory;
  * <p>So two states that differ only in the addresses of their allocations have equal snapshots. The heap starts at an
  * unusual address, {@link Heap#BASE}, so that plain data is unlikely to be mistaken for a pointer.
  *
- * <p>A snapshot is an array of longs, in three sections. First comes the number of changed global words. Then each
- * changed global word has one long, with its offset in the high half and its value in the low half. Last, each
- * allocation has its size in bytes, followed by its contents.
+ * <p>A snapshot is an array of longs, with this layout:
+ *
+ * <pre>
+ * the number of changed global words
+ * for each changed global word: its offset in the high half, and its value in the low half
+ * for each allocation: its size in bytes, followed by its contents, 8 bytes to a long
+ * </pre>
  */
 final class HeapSnapshots {
     /** The value of {@link #newAddressAt} for an allocation to which no pointer was seen yet. */
@@ -90,7 +95,8 @@ final class HeapSnapshots {
         for (int offset = 0; offset < globalsAtBoot.length; offset += Integer.BYTES) {
             int value = memory.readInt(globalsStart + offset);
             if (value != bootWord(offset)) {
-                append(pack(offset, relocateAndQueue(value, Heap.PointerTargets.ANYWHERE)));
+                int relocated = relocateAndQueue(value, Heap.PointerTargets.ANYWHERE);
+                append(pack(/* high= */ offset, /* low= */ relocated));
             }
         }
         snapshot[0] = length - 1;
@@ -117,8 +123,8 @@ final class HeapSnapshots {
     }
 
     /**
-     * Returns a word of an allocation as the snapshot records it. A whole word may be a pointer, and is
-     * relocateAndQueued. A last, partial word is cut to the bytes that belong to the allocation.
+     * Returns a word of an allocation as the snapshot records it. A whole word may be a pointer, and then gets its new
+     * value. If the allocation ends in the middle of the word, the bytes beyond the end become zero.
      */
     private int snapshotWord(int firstChunk, int offset, int allocationBytes) {
         int value = memory.readInt(HeapChunks.addressOf(firstChunk) + offset);
@@ -133,7 +139,9 @@ final class HeapSnapshots {
 
     /**
      * If the word is a pointer into an allocation, returns the value that it will have after {@link #load}, and queues
-     * the allocation if it is new. Returns any other word unchanged.
+     * the allocation if it is reached for the first time. Returns any other word unchanged.
+     *
+     * @param allowed whether an address in the middle of an allocation counts as a pointer
      */
     private int relocateAndQueue(int word, Heap.PointerTargets allowed) {
         int chunk = chunks.allocationAround(word);
@@ -158,7 +166,7 @@ final class HeapSnapshots {
         return newAddressAt[chunk] + offset;
     }
 
-    /** Reports the first allocation that the snapshot has not reached, or frees them all if leaks are ignored. */
+    /** Throws for the first allocation that the snapshot has not reached. If leaks are ignored, frees all of them. */
     private void handleLeaks(boolean reportsLeaks) {
         // The queue holds every allocation that was reached, so any further live allocation has leaked.
         while (queueLength != chunks.liveAllocations()) {

@@ -11,18 +11,20 @@ import dev.pagetwin.spec.id.SlotNo;
 import java.util.List;
 
 /**
- * The folio that the running save or restore hook was called with, as the C code in a {@link TagSandbox} sees it. This
- * class answers the C code's questions about {@code struct page}: the folio's size, its swap entry and its flags. For
- * any other page, the answer comes straight from the model.
+ * Answers the questions that arm64's C code asks about a {@code struct page}: the size of its folio, its swap entry and
+ * its flags. The C code runs in a {@link TagSandbox}, and pagetwin's model calls it through two <em>hooks</em>. The
+ * save hook saves a folio's tags at swap-out, and the restore hook restores them at swap-in.
  *
- * <p>The C code can also read {@code folio->swap} straight from memory. {@link TableMemory} forwards each access to the
- * {@code struct page} array to {@link #read} or {@link #write}, which is why this class is a {@code ForwardedWords}.
+ * <p>For most pages, the answer comes straight from the model. For the folio that was passed to the running hook, this
+ * class gives the answer that Linux would give at that moment. If that differs from the model's state, the class
+ * records a {@link Substitution}, which is a note for the test report.
  *
- * <p>The C code keeps each swap slot's saved tags in a store of its own, which the checker can reach only through the
- * two hooks. So the checker calls the hooks itself, on two <em>scratch pages</em> that are not in the model. To read
- * from the store it calls the restore hook, and to write to the store it calls the save hook.
+ * <p>The C code keeps the saved tags of each swap slot in its own data structure, the <em>store</em>. pagetwin can
+ * reach the store only through the hooks. So it also calls the hooks for its own purposes, on two <em>scratch
+ * pages</em> that are not in the model: {@link #PEEK_PFN} to read the store, and {@link #FILL_PFN} to write it.
  *
- * <p>Where an answer is not the model's own, a {@link Substitution} is recorded, so that the report can say so.
+ * <p>The C code may also read {@code folio->swap} straight from memory. The sandbox forwards each access to the
+ * {@code struct page} array to {@link #read} or {@link #write}.
  */
 final class HookFolio implements TableMemory.ForwardedWords {
     /** The scratch page for reading the store: the restore hook copies a slot's saved tags to this page. */
@@ -31,7 +33,7 @@ final class HookFolio implements TableMemory.ForwardedWords {
     /** The scratch page for writing the store: the save hook copies this page's tags to a slot. */
     static final int FILL_PFN = 0xffffe;
 
-    /** The position of the swap type in the stubs' {@code swp_entry_t}. */
+    /** The bit position of the swap type in {@code swp_entry_t}, as pagetwin's stub kernel headers define it. */
     static final int SWAP_TYPE_SHIFT = 26;
 
     /** The size of {@code struct page}, in 64-bit words. */
@@ -40,7 +42,7 @@ final class HookFolio implements TableMemory.ForwardedWords {
     /** The offset of {@code folio->swap} in {@code struct page}, in 64-bit words. */
     static final int SWAP_WORD = 1;
 
-    /** The page flags by their bit number in the stubs, which is their ordinal. */
+    /** The page flags by their bit number. The stub headers number the flags in the order of the enum. */
     private static final List<PageFlag> FLAGS_BY_BIT = List.of(PageFlag.values());
 
     private enum Hook {
@@ -56,7 +58,7 @@ final class HookFolio implements TableMemory.ForwardedWords {
 
     private Hook runningHook = Hook.NONE;
 
-    /** The first PFN of the folio that was passed to the latest swap hook. */
+    /** The first PFN of the folio that was passed to the latest save or restore hook. */
     private int folioHead;
 
     /** The first swap slot of that folio. */
@@ -93,8 +95,8 @@ final class HookFolio implements TableMemory.ForwardedWords {
     }
 
     /**
-     * Makes {@link #isScratchPage()} and {@link #isFillPage} false again, after the checker has used a scratch page.
-     * Both look at {@link #folioHead}, which would otherwise keep the scratch PFN until the next save or restore.
+     * Ends pagetwin's use of a scratch page. Without this call, {@link #isScratchPage()} would stay true until the next
+     * save or restore.
      */
     void forgetScratchPage() {
         // Any PFN other than the two scratch PFNs would do.
@@ -117,17 +119,17 @@ final class HookFolio implements TableMemory.ForwardedWords {
         return pfn == PEEK_PFN || pfn == FILL_PFN;
     }
 
-    /** Records a substitution for the report, unless the running call is the checker's own, on a scratch page. */
+    /** Records a note for the report, unless pagetwin is running a hook for its own purposes, on a scratch page. */
     void recordSubstitution(Substitution substitution) {
-        boolean isCheckersOwnCall = runningHook != Hook.NONE && isScratchPage(folioHead);
-        if (!isCheckersOwnCall) {
+        boolean isHookOnScratchPage = runningHook != Hook.NONE && isScratchPage(folioHead);
+        if (!isHookOnScratchPage) {
             coverage.recordSubstitution(substitution);
         }
     }
 
     // ---- size and swap entry
 
-    /** Whether a page belongs to the folio of the running swap hook. */
+    /** Whether a page belongs to the folio of the running hook. */
     private boolean isInHookFolio(int pfn) {
         return runningHook != Hook.NONE && pfn >= folioHead && pfn < folioHead + folioPages;
     }
@@ -148,7 +150,8 @@ final class HookFolio implements TableMemory.ForwardedWords {
         if (!isInHookFolio(pfn)) {
             throw new Trap("reads the swap entry of a page outside the folio that it was given");
         }
-        // A folio that bypassed the swap cache gets an answer too, and the report says that pagetwin supplied it.
+        // A folio that is swapped in without the swap cache has no swap entry of its own. We still answer with the slot
+        // that is being read, and note that in the report.
         if (runningHook == Hook.RESTORE && !hasFlagInModel(pfn, PageFlag.SWAPCACHE)) {
             recordSubstitution(Substitution.SWAP_ENTRY_WITHOUT_CACHE);
         }
@@ -201,8 +204,8 @@ final class HookFolio implements TableMemory.ForwardedWords {
 
     /**
      * Returns a page flag as Linux would have it during the running hook. The model's flag can differ, for two reasons.
-     * First, Linux sets some flags only briefly, within what is a single operation of the model: the folio lock during
-     * a swap-in is an example. Second, the model's operations that swap many pages at once bypass the swap cache.
+     * First, the model does not record flags that Linux sets only briefly, such as the folio lock during a swap-in.
+     * Second, some operations of the model swap many pages at once, and bypass the swap cache.
      */
     private boolean hasFlagInLinux(int pfn, PageFlag flag) {
         if (!isInHookFolio(pfn)) {
@@ -245,7 +248,7 @@ final class HookFolio implements TableMemory.ForwardedWords {
         return hasFlagInModel(pfn, flag);
     }
 
-    /** Whether a page is mapped or was mapped before. PG_mte_tagged is taken as the sign of an earlier mapping. */
+    /** Whether a page is mapped or was mapped before. We assume that a page with PG_mte_tagged was mapped before. */
     private boolean hasEverBeenMapped(int pfn) {
         return hasFlagInModel(pfn, PageFlag.MAPPED) || hasFlagInModel(pfn, PageFlag.MTE_TAGGED);
     }

@@ -13,11 +13,15 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * The directory that {@link ModuleBuilder} gives to clang as its only include path, in place of the kernel's headers.
+ * The include directory with which pagetwin compiles the user's kernel C files. It replaces the kernel's include path,
+ * and has three kinds of files:
  *
- * <p>The subdirectory {@code pt} has pagetwin's own files: the sources of a {@link Shim}, and its stub header
- * {@code kernel.h}, which imitates the kernel's API. A few real headers are copied from the kernel tree. Every other
- * header that the C code includes is a one-line file that includes the stub header.
+ * <ul>
+ *   <li>pagetwin's own files, in the subdirectory {@code pt}. They include the <em>stub header</em> {@code kernel.h},
+ *       which imitates the kernel's API.
+ *   <li>A few real headers, which are copied from the kernel tree.
+ *   <li>For every other header that the C code includes, a one-line file that includes the stub header.
+ * </ul>
  */
 record IncludeDirectory(Path root) {
     private static final String OWN_FILES = "pt";
@@ -27,7 +31,10 @@ record IncludeDirectory(Path root) {
         return root.resolve(OWN_FILES).resolve(name);
     }
 
-    /** Copies a shim's sources and stub headers from the resources. */
+    /**
+     * Copies a shim from the resources. A shim is the stub header and the supporting C files for one kind of kernel
+     * file.
+     */
     void addShim(Shim shim) throws IOException {
         Files.createDirectories(root.resolve(OWN_FILES));
         String resourceDirectory = shim.name().toLowerCase(Locale.ROOT);
@@ -45,16 +52,18 @@ record IncludeDirectory(Path root) {
     }
 
     /**
-     * Writes a header under the name by which it is included. That is the part of its path after {@code include/}, such
-     * as {@code asm/pgtable.h}, or else its file name.
+     * Writes a header from the kernel tree, under the name by which C code includes it. For example,
+     * {@code arch/arm64/include/asm/pgtable.h} becomes {@code asm/pgtable.h}. A path without {@code include/} keeps
+     * only its file name.
      */
     void addHeader(String path, String text) throws IOException {
-        Path copy = root.resolve(path.replaceFirst("^.*include/|^.*/", ""));
+        String includeName = path.replaceFirst("^.*include/|^.*/", "");
+        Path copy = root.resolve(includeName);
         Files.createDirectories(copy.resolveSibling("."));
         Files.writeString(copy, text);
     }
 
-    /** Creates a missing header that only includes the stub header. Returns whether it was created. */
+    /** If a header is missing, creates it as a file that only includes the stub header. Returns whether it did so. */
     boolean redirectToStubs(String header) throws IOException {
         Path redirect = root.resolve(header).normalize();
         if (!redirect.startsWith(root) || Files.exists(redirect)) {
@@ -66,25 +75,30 @@ record IncludeDirectory(Path root) {
     }
 
     /**
-     * Writes the two files through which the stub header includes the user's headers, and returns those headers parsed.
+     * Makes the stub header include the extra headers that the user has given with {@code --include}. Returns these
+     * headers in parsed form.
      *
-     * <p>A user's header that defines a name which the tree's headers need is included before them. Any other is
-     * included after them, so that it can use their names.
+     * <p>The stub header includes {@code user-early.h}, then the headers from the kernel tree, and then
+     * {@code user-late.h}. This method writes the first and the last. A user's header goes into the early file if the
+     * tree's headers need one of its definitions. Otherwise it goes into the late file, where it can use the tree's
+     * definitions.
      */
     List<CFile> writeUserIncludes(List<Path> includes, List<CFile> treeHeaders) throws IOException {
-        Set<String> needed = new HashSet<>();
-        treeHeaders.forEach(header -> needed.addAll(header.tokens()));
-        treeHeaders.forEach(header -> needed.removeAll(header.declaredNames()));
+        // The tree's headers may need any name that they mention and do not declare themselves.
+        Set<String> neededByTree = new HashSet<>();
+        treeHeaders.forEach(header -> neededByTree.addAll(header.tokens()));
+        treeHeaders.forEach(header -> neededByTree.removeAll(header.declaredNames()));
         StringBuilder early = new StringBuilder();
         StringBuilder late = new StringBuilder();
         List<CFile> parsed = new ArrayList<>();
         for (Path include : includes) {
             CFile header = new CFile(CFile.textOf(include));
-            StringBuilder includeList = Collections.disjoint(needed, header.definedNames()) ? late : early;
-            // Each object file gets a copy of what the header defines, and the linker must keep only one.
-            header.globalNames()
-                    .forEach(name ->
-                            includeList.append("#pragma weak ").append(name).append('\n'));
+            StringBuilder includeList = Collections.disjoint(neededByTree, header.definedNames()) ? late : early;
+            // Every object file includes the header, and so defines the header's functions and variables. Make them
+            // weak symbols, so that the linker accepts the duplicates.
+            for (String name : header.globalNames()) {
+                includeList.append("#pragma weak ").append(name).append('\n');
+            }
             includeList.append("#include \"").append(include.toAbsolutePath()).append("\"\n");
             parsed.add(header);
         }
@@ -93,7 +107,7 @@ record IncludeDirectory(Path root) {
         return parsed;
     }
 
-    /** The text of both stub headers. */
+    /** The text of the stub header, followed by the stubs for locks. */
     String stubHeaderText() throws IOException {
         return CFile.textOf(ownFile("kernel.h")) + CFile.textOf(ownFile("locks.h"));
     }

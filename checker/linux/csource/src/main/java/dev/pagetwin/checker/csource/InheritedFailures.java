@@ -22,8 +22,10 @@ import java.util.concurrent.ConcurrentSkipListSet;
  * the same code without the patch.
  *
  * <p>{@link #recordIfInherited} runs the failing steps on the base. If the base fails in the same way or earlier, the
- * failure is <em>inherited</em>: it is remembered for the report, but does not count against the patch. The steps are
- * run for every failure, because two different bugs can break the same property.
+ * failure is <em>inherited</em>: it is remembered for the report, but does not count against the patch.
+ *
+ * <p>A failure is usually named after the property (the invariant) that it breaks. Two different bugs can break the
+ * same property, so the base is run again for every failure, even if the name is already known.
  */
 public final class InheritedFailures {
     /** The name of the property that a leak breaks. */
@@ -42,11 +44,19 @@ public final class InheritedFailures {
         this.base = base;
     }
 
-    /** Whether the base fails these steps too. If so, the failure is remembered. Any thread may ask. */
+    /**
+     * Returns whether a failure of the patched code is inherited, and if so remembers it. Thread-safe.
+     *
+     * @param bounds the size of the modelled machine
+     * @param compare how the code is compared with the specification
+     * @param ops the steps that led to the failure
+     */
     public boolean recordIfInherited(Bounds bounds, Compare compare, List<Op> ops, Divergence failure) {
+        // Null if the base passes all steps.
         Divergence baseFailure = Run.of(bounds, base, compare, ops).divergence();
         if (baseFailure != null && isUnrelatedLeak(baseFailure, failure)) {
-            // A leak does not change what a program reads, so it cannot explain the patched code's failure.
+            // A leak does not change what a program reads, so it cannot explain the patched code's failure. Run the
+            // base again, and let it continue past the leak.
             baseFailure = Run.of(bounds, base.ignoringLeaks(), compare, ops).divergence();
         }
         if (baseFailure != null && baseFailure.step() < failure.step()) {
@@ -62,7 +72,7 @@ public final class InheritedFailures {
         return false;
     }
 
-    /** Whether the base leaks, while the patched code has a different failure that is not just a leak. */
+    /** Whether the base leaks, and the patched code has a different failure that is more than a leak. */
     private static boolean isUnrelatedLeak(Divergence baseFailure, Divergence failure) {
         boolean patchedCodeOnlyLeaks = failure.broken().equals(List.of(LEAK));
         return isLeak(baseFailure) && !isSame(baseFailure, failure) && !patchedCodeOnlyLeaks;
@@ -75,7 +85,10 @@ public final class InheritedFailures {
         }
     }
 
-    /** Whether both versions fail at the same step, and the patched code breaks no property that the base keeps. */
+    /**
+     * Whether the two failures are alike: they are at the same step, both or neither are crashes, and the base breaks
+     * every property that the patched code breaks.
+     */
     private static boolean isSame(Divergence baseFailure, Divergence failure) {
         return baseFailure.step() == failure.step()
                 && isCrash(baseFailure) == isCrash(failure)
@@ -90,6 +103,7 @@ public final class InheritedFailures {
         return failure.broken().contains(LEAK);
     }
 
+    /** Names a failure after the first property that it breaks. If it breaks none, returns its short description. */
     private static String nameOf(Divergence failure) {
         return failure.broken().isEmpty()
                 ? failure.brief()
@@ -100,8 +114,8 @@ public final class InheritedFailures {
      * Whether the base has the same failure when the race in the last step is timed differently. A race is an access by
      * another CPU in the middle of a step.
      *
-     * <p>A race is timed by counting the accesses to PTEs, so a patch that adds or removes accesses shifts the count.
-     * This method therefore tries the base's last step with the race at each possible moment.
+     * <p>The moment of a race is given as "just before the step's nth access to a PTE". If the patch adds or removes
+     * accesses, the same n means another moment in the base. So this method tries the race at each possible moment.
      */
     private boolean baseLosesSameRace(Bounds bounds, Compare compare, List<Op> ops, Divergence failure) {
         Op last = ops.get(ops.size() - 1);
@@ -117,9 +131,11 @@ public final class InheritedFailures {
         if (run.hasFailed()) {
             return false;
         }
+        // Search for a race that makes the base fail in the last step. If there is none, failingStep has no race.
         Op failingStep =
                 new RaceSweep(bounds, base, compare).withFailingRace(steps, run.machine(), Raced.without(last));
         PteRace baseRace = Raced.accessDuring(failingStep);
+        // The other CPU must make the same kind of access in both races.
         if (baseRace == null || baseRace.access() != race.access()) {
             return false;
         }

@@ -8,17 +8,19 @@ import java.util.function.IntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks how the C code in one sandbox uses its locks, much as lockdep does. The stubs for {@code spin_lock()} and its
- * relatives, in {@code locks.h}, call this class, and it applies the {@link LockRules}.
+ * Checks how kernel C code in a WebAssembly sandbox uses its locks, much as lockdep does. pagetwin's {@code locks.h}
+ * replaces {@code spin_lock()} and its relatives with calls to this class. {@link LockRules} does the bookkeeping.
  *
  * <p>A lock is identified by its address. For error messages, each call also passes its <em>call site</em>: the address
  * of a C string such as {@code "&pool_lock at pool.c:31"}.
  *
- * <p>The rules remember each <em>lock order</em>, that is, which lock was taken while which other lock was held. Lock
- * orders are part of the C state, so a snapshot of that state is a snapshot of the {@link Heap} followed by them.
+ * <p>The rules remember each <em>lock order</em>, that is, which lock was taken while which other lock was held. A
+ * search for bugs takes snapshots of the C state in order to return to it later, and these must include the lock
+ * orders. A snapshot is an array with three parts: the snapshot of the {@link Heap}, the lock orders, and the length of
+ * the first part.
  */
 final class LocksInC {
-    /** The snapshot at boot: the heap's snapshot {@code {0}}, no lock orders, and the length of the heap's part. */
+    /** The snapshot at boot. The heap's part is {@code {0}}, there are no lock orders, and the final length is 1. */
     static final long[] SNAPSHOT_AT_BOOT = {0, 1};
 
     /** The address that {@code rcu_read_lock()} passes. It takes no real lock, and excludes no other task. */
@@ -40,15 +42,16 @@ final class LocksInC {
 
     LocksInC(IntFunction<String> readCString) {
         this.readCString = readCString;
-        this.rules = new LockRules(taken -> describeCallSite(readCString, (int) taken.place()));
+        // The rules get a function that describes, for their error messages, where a lock was taken.
+        this.rules = new LockRules(acquisition -> describeCallSite(readCString, (int) acquisition.place()));
     }
 
     /**
      * Takes a lock. Returns false if the call is a trylock that fails.
      *
      * @param modeBits any of {@link #READ_LOCK_BIT} and {@link #TRYLOCK_BIT}
-     * @param isInspection whether the checker has called the C code only to read its state. The lock order is not
-     *     checked then, and no other task holds a lock
+     * @param isInspection true if pagetwin has called the C code only to read its state. In that case the lock order is
+     *     not checked, and a trylock never fails because of another task
      * @throws Trap if the call would deadlock, or reverses an earlier lock order
      */
     boolean lock(int address, int modeBits, int callSite, boolean isInspection) {
@@ -110,7 +113,7 @@ final class LocksInC {
 
     /**
      * Returns the address of a lock in a global variable, and null for a lock on the heap. A snapshot leaves out the
-     * locks on the heap, because it moves allocations to new addresses.
+     * locks on the heap, because their addresses change when the snapshot is loaded.
      */
     private static @Nullable Long addressIfGlobal(Object lock) {
         boolean isGlobal = addressOf(lock) < Heap.BASE;
@@ -119,7 +122,7 @@ final class LocksInC {
 
     /** Restores the lock orders from a result of {@link #appendLockOrders}. */
     void loadLockOrders(long[] snapshot) {
-        LockOrderWords.load(snapshot, rules, address -> (int) address, UNKNOWN_CALL_SITE);
+        LockOrderWords.load(snapshot, rules, savedAddress -> (int) savedAddress, UNKNOWN_CALL_SITE);
     }
 
     /** Returns the heap's snapshot from a result of {@link #appendLockOrders}. */

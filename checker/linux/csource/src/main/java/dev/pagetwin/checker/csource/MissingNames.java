@@ -11,19 +11,26 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Collects everything that keeps the user's C files from building against pagetwin's stub headers, so that one error
- * message can list it all. {@link UnlinkedNameSearch} feeds it the output of clang, and {@link ModuleLinker} that
- * of the linker.
+ * Collects the reasons why the user's kernel C files do not build, so that one error message can list them all. The
+ * files are built against pagetwin's <em>stub headers</em>, which imitate only part of the kernel's API. So the usual
+ * reason is a name that the stubs lack. {@link UnlinkedNameSearch} supplies the messages of clang, and
+ * {@link ModuleLinker} supplies the messages of the linker.
  */
 final class MissingNames {
-    /** An error about an unknown type or identifier. The group is that name. */
-    private static final Pattern NAMED = Pattern.compile("error: (?:unknown type name|use of undeclared identifier"
-            + "|[^']*(?:incomplete|never completed)[^']*|tentative definition has type) '(?:const )?([\\w ]+?)[ *]*'");
+    /**
+     * Matches clang's errors about an unknown or incomplete type, or an unknown identifier. The group is the quoted
+     * name, without {@code const} and asterisks: {@code 'const struct foo *'} gives {@code struct foo}.
+     */
+    private static final Pattern UNKNOWN_NAME = Pattern.compile("error: (?:unknown type name"
+            + "|use of undeclared identifier"
+            + "|[^']*(?:incomplete|never completed)[^']*"
+            + "|tentative definition has type) '(?:const )?([\\w ]+?)[ *]*'");
 
-    private static final Pattern UNDECLARED = Pattern.compile("error: use of undeclared identifier '(\\w+)'");
-    private static final Pattern MEMBER = Pattern.compile("error: no member named '(\\w+)' in '([\\w ]+)'");
+    private static final Pattern UNDECLARED_IDENTIFIER =
+            Pattern.compile("error: use of undeclared identifier '(\\w+)'");
+    private static final Pattern MISSING_MEMBER = Pattern.compile("error: no member named '(\\w+)' in '([\\w ]+)'");
     /** A warning about an undeclared function. The groups are {@code FILE:LINE} and the function's name. */
-    private static final Pattern IMPLICIT =
+    private static final Pattern UNDECLARED_CALL =
             Pattern.compile("(.*:\\d+):\\d+: warning: call to undeclared \\w* ?function '(\\w+)'.*");
 
     /** Maps each missing name to the first message about it. The user can define these names in a header. */
@@ -48,17 +55,22 @@ final class MissingNames {
     }
 
     /**
-     * Records and returns the undeclared identifiers that are really types. An identifier is a type if a declaration in
-     * {@code text} begins with it, as with {@code foo_t} in {@code foo_t *x}.
+     * Records and returns the missing types that clang has reported as "undeclared identifier". Such an identifier is
+     * taken for a type if a declaration begins with it, as with {@code foo_t} in {@code foo_t *x}.
+     *
+     * @param diagnostics the lines of clang's output
+     * @param source the C code that was compiled
      */
-    Set<String> addTypes(List<String> diagnostics, String text) {
+    Set<String> addTypes(List<String> diagnostics, String source) {
         Set<String> types = new LinkedHashSet<>();
         for (String line : diagnostics) {
-            Matcher undeclared = UNDECLARED.matcher(line);
+            Matcher undeclared = UNDECLARED_IDENTIFIER.matcher(line);
             if (undeclared.find() && StubLimits.isUndeclaredGlobal(line)) {
                 String name = String.valueOf(undeclared.group(1));
+                // The end of a statement, a brace or the end of a comment; then the name, any asterisks, and a
+                // variable.
                 Pattern declaration = Pattern.compile("[;{}/]\\s*" + name + "\\s+\\**\\w");
-                if (declaration.matcher(text).find()) {
+                if (declaration.matcher(source).find()) {
                     names.putIfAbsent(name, line);
                     types.add(name);
                 }
@@ -70,22 +82,23 @@ final class MissingNames {
     /**
      * Records the missing names that the compiler's errors and warnings mention.
      *
-     * @param file the user's file. Undeclared calls count only there, since the tree's headers have many undeclared
-     *     calls in functions that are never used
+     * @param file the user's file. A call of an undeclared function counts only in this file. Headers from the kernel
+     *     tree have many such calls, but in functions that are never used
      * @param defined the functions that the linker will find
      */
     void addDiagnostics(List<String> diagnostics, String file, Set<String> defined) {
         for (String line : diagnostics) {
-            Matcher named = NAMED.matcher(line);
-            Matcher implicit = IMPLICIT.matcher(line);
-            if (named.find() && StubLimits.isUndeclaredGlobal(line)) {
-                names.putIfAbsent(String.valueOf(named.group(1)), line);
-            } else if (MEMBER.matcher(line).find()) {
+            Matcher unknownName = UNKNOWN_NAME.matcher(line);
+            Matcher undeclaredCall = UNDECLARED_CALL.matcher(line);
+            // Only a type or a global can be missing from the stubs, so skip names that look like local variables.
+            if (unknownName.find() && StubLimits.isUndeclaredGlobal(line)) {
+                names.putIfAbsent(String.valueOf(unknownName.group(1)), line);
+            } else if (MISSING_MEMBER.matcher(line).find()) {
                 unfixableLines.add(line);
-            } else if (implicit.matches() && line.startsWith(file + ":")) {
-                String name = String.valueOf(implicit.group(2));
+            } else if (undeclaredCall.matches() && line.startsWith(file + ":")) {
+                String name = String.valueOf(undeclaredCall.group(2));
                 if (!defined.contains(name)) {
-                    add(name, implicit.group(1) + ": ", "calls");
+                    add(name, /* location= */ undeclaredCall.group(1) + ": ", "calls");
                 }
             }
         }

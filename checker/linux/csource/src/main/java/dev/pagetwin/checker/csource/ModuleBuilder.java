@@ -17,18 +17,21 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds a WebAssembly module from the user's C files and a {@link Shim}, for {@link SourceCompiler}:
+ * Compiles the user's kernel C files into a WebAssembly module, which pagetwin can run without a kernel. A {@link Shim}
+ * stands in for the rest of the kernel. It has a <em>stub header</em>, which imitates the kernel's API, and a few C
+ * files. The build has three stages:
  *
  * <ol>
- *   <li>Each kernel header that a file includes, and that the {@link IncludeDirectory} lacks, is redirected to the
- *       shim's stub header.
- *   <li>Each file gets coverage probes, and is compiled. If it does not compile as a whole, an <em>excerpt</em> is
- *       compiled: the functions that are called from outside, and what they use. {@code kernel/mte.c} needs this,
- *       because it also handles system registers and ptrace.
+ *   <li>Each kernel header that is missing from the {@link IncludeDirectory} is replaced with the stub header.
+ *   <li>Each file gets <em>probes</em>, which are calls that record that a block or a line has run, and is compiled. If
+ *       the whole file does not compile, an <em>excerpt</em> is tried. The excerpt has only the functions that are
+ *       called from outside the file, and what they use. For example, {@code kernel/mte.c} needs an excerpt, because
+ *       the stubs do not support its code for system registers and ptrace.
  *   <li>The shim's own C files are compiled, and {@link ModuleLinker} links all objects.
  * </ol>
  *
- * <p>If the stubs lack something, the build fails with one message that lists all {@link MissingNames}.
+ * <p>A <em>stub limit</em> is an error that arises because the stubs lack something, and is not the user's fault. The
+ * build then fails with one message that lists all {@link MissingNames}.
  */
 final class ModuleBuilder {
     private static final List<String> OPTIONS = List.of(
@@ -54,15 +57,15 @@ final class ModuleBuilder {
     private final IncludeDirectory includeDirectory;
     private final SourceCoverage coverage;
 
-    /** For each file, the text that was last compiled: the whole file, or an excerpt with its entry points. */
+    /** For each file, the text that was last compiled: the whole file, or its excerpt. */
     private final Map<Path, String> compiledTexts = new HashMap<>();
 
-    /** The error from compiling a whole file, if only some of its functions were kept. */
+    /** The error that made an excerpt necessary, or null if all files have compiled as a whole. */
     private @Nullable SourceException wholeFileError;
 
     /**
-     * The probes that record single lines, for the explanation of a failure. The probes for blocks belong to
-     * {@link #coverage}. Each compilation replaces this object, but numbers the lines in the same way.
+     * The probes for single lines, which tell where a failure happened. (The probes for blocks belong to
+     * {@link #coverage}.) Each build replaces this object, but gives each line the same number as before.
      */
     private LineProbes lineProbes = new LineProbes();
 
@@ -75,7 +78,12 @@ final class ModuleBuilder {
         this.coverage = coverage;
     }
 
-    /** Compiles and links with these defines. Only one thread at a time may call this method. */
+    /**
+     * Compiles and links the files. Only one thread at a time may call this method.
+     *
+     * @param defines the compiler's {@code -D} options. The same files may be built again with other defines
+     * @param isFirstBuild whether the files are being built for the first time
+     */
     WasmModule build(List<String> defines, boolean isFirstBuild) throws SourceException, IOException {
         List<String> options = new ArrayList<>(OPTIONS);
         options.addAll(shim.compilerOptions());
@@ -122,12 +130,15 @@ final class ModuleBuilder {
             throws SourceException, IOException {
         List<String> arguments = argumentsFor(file, options);
         String source = CFile.textOf(file);
-        while (redirectMissingHeaders(file, options)) {
-            // A header may include further missing headers.
-        }
+        // Repeat until nothing is missing, because a header may include further missing headers.
+        boolean addedHeaders;
+        do {
+            addedHeaders = redirectMissingHeaders(file, options);
+        } while (addedHeaders);
+        // The user may be testing a patch to these files. definitions() has the macros and globals that it changes.
         boolean patchChangesDefinitions = !coverage.definitions().isEmpty();
         if (isFirstBuild && patchChangesDefinitions) {
-            // The coverage report needs the preprocessor's output to judge the macros that the patch changes.
+            // To report on a changed macro, the coverage report must know which macro definitions are active.
             coverage.definitions().addActiveMacros(clang.preprocess(file, arguments, directory));
         }
         try {
@@ -154,21 +165,21 @@ final class ModuleBuilder {
         return addedHeader;
     }
 
-    /** Compiles only the functions that are called from outside, after the whole file has failed to compile. */
+    /** Compiles the excerpt of a file, after the whole file has failed to compile. */
     private void compileExcerpt(Path file, String source, List<String> arguments, Path object, SourceException failure)
             throws SourceException, IOException {
-        SourceException error = markIfStubLimit(failure, file, source);
+        SourceException fileError = markIfStubLimit(failure, file, source);
         Set<String> called = sources.calledFromOutside(file);
         if (called.isEmpty()) {
-            throw error;
+            throw fileError;
         }
-        wholeFileError = error;
+        wholeFileError = fileError;
         try {
             compileText(file, sources.parsed(file).excerptWith(called), arguments, object);
         } catch (SourceException excerptFailure) {
             // If the whole file failed because of the user's mistake, report that mistake. If it failed because the
             // stubs lack something, report the excerpt's error instead, which is about the code that we really need.
-            throw error.isStubLimit() ? markIfStubLimit(excerptFailure, file, source) : error;
+            throw fileError.isStubLimit() ? markIfStubLimit(excerptFailure, file, source) : fileError;
         }
         coverage.addBuildNote(file.getFileName() + " does not compile as a whole, so only its hooks were built");
     }
@@ -187,7 +198,8 @@ final class ModuleBuilder {
             clang.compile(instrumented, file, options, lineProbes, object);
             return;
         }
-        // SPARC's inline assembly is replaced with calls in the LLVM IR.
+        // The shim ADI is for SPARC's tag code. WebAssembly cannot run its inline assembly, so compile to LLVM IR
+        // first, and replace the assembly with calls.
         Path ir = directory.resolve("text.ll");
         clang.compileToIr(instrumented, options, ir);
         Files.writeString(ir, AsmCalls.rewrite(CFile.textOf(ir)));
@@ -203,7 +215,7 @@ final class ModuleBuilder {
     private List<Path> compileSupportFiles(List<String> commonOptions) throws SourceException, IOException {
         // lines.c can be generated only now that the number of probes is known.
         Files.writeString(includeDirectory.ownFile("lines.c"), lineProbes.runtimeSource(coverage.probeCount()));
-        // Tell the shim's wrappers which functions the user's files define.
+        // The shim's files have wrappers that call the user's functions. Tell them which functions exist.
         List<String> options = new ArrayList<>(commonOptions);
         options.addAll(Shim.defines(sources.functionSignatures()));
         List<String> supportFiles = new ArrayList<>(shim.supportFiles());

@@ -10,21 +10,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Links the object files of a {@link ModuleBuilder}. A function that no object defines becomes an import, which Java
- * must implement. If Java does not, the link fails with one message that lists all {@link MissingNames}.
+ * Links the user's compiled kernel C files and pagetwin's supporting C files into a WebAssembly module. A function that
+ * no object file defines becomes an import, which pagetwin must implement in Java. If an import has no implementation,
+ * the link fails with one message that lists all {@link MissingNames}.
  */
 final class ModuleLinker {
-    /** The import that coverage probes call. */
+    /** The import through which the C code reports, for coverage, that a basic block has run. */
     static final String COVERAGE_IMPORT = "pt_called";
 
     /**
-     * The linker options that export the symbols which {@link WasmInstance} reads: the state of the line probes, and
-     * the bounds of the globals.
+     * The linker options that export the symbols which {@link WasmInstance} reads. The {@code pt_} variables track the
+     * execution of source lines. The other two symbols are the bounds of the global variables.
      */
     private static final List<String> EXPORTS = List.of(
             "--export=pt_steps",
@@ -40,10 +42,15 @@ final class ModuleLinker {
     private static final Pattern MISMATCH = Pattern.compile("function signature mismatch: (\\w+)");
 
     private final Clang clang;
+    /** The stand-in for the rest of the kernel. It knows which imports Java implements. */
     private final Shim shim;
+
     private final UserSources sources;
 
-    /** The error from compiling a whole file, if only an excerpt of that file is linked; otherwise null. */
+    /**
+     * If a file does not compile as a whole, only an <em>excerpt</em> with its needed functions is linked. This is the
+     * compiler's error for the whole file, or null if there is no excerpt.
+     */
     private final @Nullable SourceException wholeFileError;
 
     ModuleLinker(Clang clang, Shim shim, UserSources sources, @Nullable SourceException wholeFileError) {
@@ -56,12 +63,12 @@ final class ModuleLinker {
     /** Links the objects. Throws an error that lists every name which neither the objects nor Java define. */
     WasmModule link(List<Path> objects, Path module, LineProbes lineProbes) throws SourceException, IOException {
         List<String> options = new ArrayList<>(EXPORTS);
-        // An entry point may have a signature that pagetwin does not know, and then no wrapper calls it. Export it
-        // anyway. Otherwise the linker would drop it, and would not report the undefined names that it uses.
-        for (String name : EntryPoints.describeUnknownSignatures(sources.functionSignatures())
-                .keySet()) {
+        // If pagetwin does not know the signature of a function that it should call, then nothing calls that function.
+        // The linker would drop it, and would not report the undefined names in it. So export it.
+        for (String name : functionsWithUnknownSignatures()) {
             options.add("--export-if-defined=" + name);
         }
+        // The list of problems starts with an entry for each unknown signature.
         MissingNames missing = sources.problemsWithSignatures();
         try {
             clang.link(objects, options, module);
@@ -80,9 +87,16 @@ final class ModuleLinker {
         return code;
     }
 
+    /** The user's functions that pagetwin should call, but whose parameters it cannot supply. */
+    private Set<String> functionsWithUnknownSignatures() {
+        return EntryPoints.describeUnknownSignatures(sources.functionSignatures())
+                .keySet();
+    }
+
     /**
-     * Links again while ignoring errors, to find further missing names. The linker stops at a wrong signature, and then
-     * at undefined variables, so each retry allows one more kind of error. The resulting module is never run.
+     * Links again with errors ignored, because the linker's first error hides further missing names. The first retry
+     * tolerates mismatched signatures. If it fails, a second retry also tolerates undefined variables. The resulting
+     * module is never run.
      */
     private void linkToFindMore(List<Path> objects, List<String> options, Path module, MissingNames missing)
             throws SourceException {
@@ -107,9 +121,8 @@ final class ModuleLinker {
                 missing.add(name, sources.locationOf(name), "uses");
             } else if (mismatch.find()) {
                 String name = String.valueOf(mismatch.group(1));
-                // An entry point with an unknown signature is on the list already.
-                if (!EntryPoints.describeUnknownSignatures(sources.functionSignatures())
-                        .containsKey(name)) {
+                // Do not report a function twice: link() has already listed the unknown signatures.
+                if (!functionsWithUnknownSignatures().contains(name)) {
                     missing.addUnfixableProblem(sources.locationOf(name) + name
                             + " has one signature here, and another in pagetwin's stubs "
                             + "or in a call. If only its prototype is missing, pass that with --include FILE");
@@ -128,13 +141,16 @@ final class ModuleLinker {
             if (compileError != null && sources.functionSignatures().containsKey(name)) {
                 throw compileError; // the user has defined the function, but it was left out of the excerpt
             }
-            // If the files lack a hook such as arch_prepare_to_swap, the shim calls an older function such as
-            // mte_save_tags in its place. If the files do not even mention the older function, they lack both.
+            // If the user's files lack a hook such as arch_prepare_to_swap, pagetwin calls a fallback such as
+            // mte_save_tags in its place. So if the import is a fallback that the files never mention, they lack both
+            // functions.
             String hook = EntryPoints.HOOK_BY_FALLBACK.get(name);
-            if (hook != null && sources.locationOf(name).isEmpty()) {
+            boolean isMissingFallback = hook != null && sources.locationOf(name).isEmpty();
+            if (isMissingFallback) {
                 throw new SourceException(
                         sources.cFiles().get(0) + ": a tag store must define " + hook + " or " + name);
             }
+            // Inline assembly was replaced with calls of functions that have this prefix.
             if (name.startsWith(AsmCalls.PREFIX)) {
                 missing.addUnfixableProblem(sources.cFiles().get(0) + ": has assembly that is not modelled: "
                         + name.substring(AsmCalls.PREFIX.length()));

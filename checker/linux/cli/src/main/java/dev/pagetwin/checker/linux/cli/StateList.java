@@ -28,15 +28,20 @@ import java.util.stream.Stream;
 /**
  * Makes the output of {@code pagetwin linux list states}.
  *
- * <p>A search on a kernel begins in <em>start states</em>. Each is a folio in some condition, described by one value
- * for each dimension, such as {@code backing=shared,folio=pmd}. Without a kernel, the list explains each value. With a
- * kernel, the list shows whether each requested condition really arises. For example, the kernel may refuse a request
- * for a THP.
+ * <p>pagetwin searches a real kernel for bugs by making system calls on a folio that it has prepared. The condition of
+ * that folio is called a <em>start state</em>. A start state is written as a list of <em>values</em>. For example,
+ * {@code backing=shared,folio=pmd} has two values, and means a PMD-sized folio of shared memory.
+ *
+ * <p>If the user names no kernel, {@link #constraints} explains each value. Otherwise {@link #observed} sets up start
+ * states on that kernel, and shows which values really arise. For example, the kernel may refuse a request for a THP.
  */
 final class StateList {
-    /** How many start states ask for a value, and in how many of them the pages really have it. */
+    /** The counts of one value, which make a row of the table. */
     private static final class Counts {
+        /** The number of start states that asked for the value. */
         private int claimed;
+
+        /** The number of start states in which the kernel's report on the pages confirmed the value. */
         private int observed;
     }
 
@@ -62,17 +67,20 @@ final class StateList {
         return StartState.DEFAULT.values().contains(value);
     }
 
-    /** A line for each constraint of a value, with the condition under which it applies. */
+    /** A line for each constraint of a value: "needs REQUIREMENT", or "needs REQUIREMENT if CONDITION". */
     private static List<String> constraintLines(Value value) {
-        return value.needs().stream()
-                .map(need -> "needs " + String.join(" ", need.item())
-                        + (need.guard().isEmpty() ? "" : " if " + String.join(" ", need.guard())))
-                .toList();
+        List<String> lines = new ArrayList<>();
+        for (var need : value.needs()) {
+            String requirement = String.join(" ", need.item());
+            String condition = need.guard().isEmpty() ? "" : " if " + String.join(" ", need.guard());
+            lines.add("needs " + requirement + condition);
+        }
+        return lines;
     }
 
     /**
-     * Builds enough start states on a kernel to cover all values, and lists the {@link Counts} of each value. A start
-     * state that cannot be built is not named, because its failure may reveal a security bug.
+     * Builds enough start states on a kernel to cover all values, and lists the {@link Counts} of each value. The
+     * output does not say which start states could not be built, because such a failure may reveal a security bug.
      */
     static Catalog observed(Runner runner, Progress progress) {
         Capabilities kernel = FeatureProbe.features(runner);
@@ -92,22 +100,25 @@ final class StateList {
         return tabulate(countsByValueId, validStarts, built + " of " + starts.size() + " start states were built");
     }
 
-    /** Builds a start state and returns its pages, or none if it cannot be built. */
+    /** Builds a start state, and returns what the kernel reports about its pages. Empty if it cannot be built. */
     private static List<PageState> buildAndReadPages(Runner runner, Capabilities kernel, StartState start) {
         AddressSpace space = AddressSpace.of(kernel, new State(start));
         if (space == null) {
             return List.of();
         }
-        Program program =
-                space.program(space.observation(/* withCounters= */ false)).followedBy(space.readBack());
+        // The test program builds the start state, reports the states of the pages, and reads their contents back.
+        Program buildAndReport = space.program(space.observation(/* withCounters= */ false));
+        Program program = buildAndReport.followedBy(space.readBack());
         // The program pauses at its end. If it did not get that far, the state could not be built.
-        Outcome outcome = runner.pauseAfter(null, program);
-        return outcome.isPaused()
-                ? Behaviour.of(program, outcome.trace(), /* first= */ 1, Map.of())
-                        .pages()
-                : List.of();
+        Outcome outcome = runner.pauseAfter(/* earlier= */ null, program);
+        if (!outcome.isPaused()) {
+            return List.of();
+        }
+        Behaviour reported = Behaviour.of(program, outcome.trace(), /* testedCall= */ 1, /* startCounters= */ Map.of());
+        return reported.pages();
     }
 
+    /** Adds a start state to the counts of its values. A value is skipped if its checks do not apply in this state. */
     private static void countValues(StartState start, List<PageState> pages, List<Counts> countsByValueId) {
         for (Value value : start.values()) {
             if (start.countsAsTestOf(value)) {
@@ -121,6 +132,7 @@ final class StateList {
         }
     }
 
+    /** Whether the value should have an effect on what the kernel reports about the pages. */
     private static boolean isVisibleInPageStates(Value value) {
         return !value.shows().isEmpty();
     }

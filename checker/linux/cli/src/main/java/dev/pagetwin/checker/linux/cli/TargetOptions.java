@@ -35,10 +35,15 @@ import picocli.CommandLine.Mixin;
  * <ul>
  *   <li>{@code --tree}: a source tree with a patch series, which is built and booted under QEMU;
  *   <li>{@code --kernel}: a ready-made kernel image, which is booted under QEMU;
- *   <li>{@code --source}: single C files, which run on the model. {@code --tree} then only supplies files.
+ *   <li>{@code --source}: single C files of the kernel, which run inside pagetwin's Java model. No kernel is built, and
+ *       {@code --tree} only supplies files.
  * </ul>
  *
- * <p>An option that the chosen target would ignore is an error.
+ * <p>An option that the chosen target would ignore is an error. For example,
+ * {@code command.rejectOptions("with --kernel", "--tree")} fails with "--tree: has no effect with --kernel" if the user
+ * has given {@code --tree}.
+ *
+ * <p>The class also reads, compiles and validates the user's tests, since that work depends on the target.
  */
 final class TargetOptions {
     @Mixin
@@ -111,17 +116,20 @@ final class TargetOptions {
         if (tree == null) {
             return imageTarget(kernel, command, context, search);
         }
+        Path patch = sources.patch();
         return new LinuxTarget(
-                buildOptions.request(tree, sources.patch(), kernel, search),
+                buildOptions.request(tree, patch, kernel, search),
                 kernel.setup(cache.cache(), command, context.progress()).buildingWith(buildOptions.llvm()),
                 searchSettings(command, search),
-                search.regressions(),
-                new SourcesInModel(sources.patch()));
+                search.regressions(), // saved counterexamples, which are replayed before the search
+                new SourcesInModel(patch)); // tests the changed C files in the Java model, where that is possible
     }
 
     /**
-     * Opens the kernel of {@code linux run}. With several kernels, or with designs (implementations that run on the
-     * model), it returns a comparison. The comparison prints a table of outcomes, with one column per kernel or design.
+     * Opens the kernel on which {@code linux run} runs its tests. If there are several kernels, or any designs, the
+     * result runs the tests on all of them, and prints a table with a column for each kernel and each design.
+     *
+     * @param designs Java implementations of the code that saves tags. They run in the model, and not under QEMU
      */
     OpenKernel openForTests(Command command, RunContext context, List<LitmusDesigns.DesignUnderTest> designs) {
         Map<String, KernelOptions> optionsByKernel = kernel.splitByKernel();
@@ -132,11 +140,12 @@ final class TargetOptions {
         optionsByKernel.forEach(
                 (name, options) -> targets.put(name, imageTarget(options, command, context, KernelSearchChoice.NONE)));
         if (designs.isEmpty()) {
-            return new KernelComparison(targets, null);
+            return new KernelComparison(targets, /* designs= */ null);
         }
         // After the kernels, the tests run on the designs, whose columns are added to the kernels' tables.
         return new KernelComparison(
-                targets, (tables, tests, run) -> new LitmusDesigns(designs, run).runBeside(tests, tables));
+                targets,
+                (tables, tests, runContext) -> new LitmusDesigns(designs, runContext).runBeside(tests, tables));
     }
 
     private SearchSettings searchSettings(Command command, KernelSearchChoice search) {
@@ -157,10 +166,9 @@ final class TargetOptions {
         Setup.Prepared prepared = options.prepare(cache.cache(), command, context.progress());
         return new KernelTarget(
                 prepared.vm(),
-                /* base= */ null,
+                /* base= */ null, // there is no unpatched kernel to compare with
                 options.shellOptions(),
-                // For an unmodified ("stock") kernel, pass the lists of the failures that are known for its release
-                // series.
+                // For an unmodified ("stock") kernel, pass the failures that are already known for its Linux version.
                 options.isStock() ? StockBaselines.ofSeries(prepared.image().name()) : List.of(),
                 searchSettings(command, search),
                 search.regressions(),
@@ -168,7 +176,10 @@ final class TargetOptions {
                 search.failFast());
     }
 
-    /** Reads the user's tests, before a kernel is fetched, built or booted. */
+    /**
+     * Reads the user's tests, before a kernel is fetched, built or booted. A test is a program, or a litmus test: a
+     * short script of system calls. The file name {@code -} means standard input.
+     */
     UserTests readTests(List<Path> files, boolean exhaustive) {
         if (files.contains(Path.of("-")) && Path.of("-").equals(sources.patch())) {
             throw new BadInput("--patch: cannot read standard input, which holds the test");
@@ -215,9 +226,9 @@ final class TargetOptions {
     }
 
     /**
-     * Lets the command pass however little of the patch series the tests have covered, unless the user has given
+     * Turns off the requirement that the tests cover enough of the patched code, unless the user has asked for it with
      * {@code --fail-under}. This is for {@code run} and {@code replay}, whose tests may concern only a small part of a
-     * series.
+     * patch series.
      */
     void acceptAnyCoverage(Command command) {
         if (!command.commandLine().getParseResult().hasMatchedOption("--fail-under")) {
@@ -242,7 +253,8 @@ final class TargetOptions {
             return;
         }
         // read() throws if the file is missing or malformed.
-        if (KernelInputs.read(file) instanceof KernelInput.Calls && !bootsKernel()) {
+        boolean holdsSystemCalls = KernelInputs.read(file) instanceof KernelInput.Calls;
+        if (holdsSystemCalls && !bootsKernel()) {
             throw new BadInput(file + ": a program of system calls needs --kernel or --tree");
         }
     }

@@ -27,20 +27,22 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A system call that the user can make on the live page, the interactive view of the model in the browser.
+ * A system call that the user can make in pagetwin's browser view of the model, by typing a line such as
+ * {@code mmap mte=yes}.
  *
- * <p>The page normally advances the model by <em>steps</em>, which are atomic operations of the kernel. A whole call,
- * written as in a litmus test ({@code mmap mte=yes}), runs all the steps of one system call with nothing in
- * between. The kernel's free choices go the usual way: the call does what it asks for, and no allocation fails. A call
- * that cannot be made in the current state is refused with a {@link BadInput} that says why.
+ * <p>The browser view normally advances the model by <em>steps</em>, which are atomic operations of the kernel. This
+ * class runs all the steps of one system call, with nothing in between. Where Linux could behave in several ways, the
+ * call takes the usual way: it does what was asked, and no allocation fails. A call that cannot be made in the current
+ * state is refused with a {@link BadInput} that says why.
  */
 record WholeCall(Call call) implements Moves.Move {
-    /** Decides where Linux has a choice: every operation is available, and the policy is that of the newest release. */
-    private static final KernelChoices USUAL_CHOICES = new UsualChoices(op -> true, /* isLinux73= */ true);
+    /** Makes the model behave like Linux 7.3, except that it may take every kind of step. */
+    private static final KernelChoices USUAL_CHOICES =
+            new UsualChoices(/* kernelHasOperation= */ op -> true, /* isLinux73= */ true);
 
     /**
-     * Matches an argument's value that is written as the live page writes it in a step. That is an address such as
-     * {@code v2}, a file offset such as {@code o1}, or one of the hex digits a to f for a tag or a data value. A call
+     * Matches a value after an equals sign, if it is written in the notation of steps: an address such as {@code v2}, a
+     * file offset such as {@code o1}, or one of the hex digits a to f for a tag or a data value. {@link Call#parse}
      * needs these values as decimal numbers.
      */
     private static final Pattern VALUE_IN_STEP_NOTATION = Pattern.compile("(?<==)([vo]\\d+|[a-f])\\b");
@@ -52,17 +54,17 @@ record WholeCall(Call call) implements Moves.Move {
     }
 
     /**
-     * Parses a line that the user has typed. Missing processes and addresses are taken from {@code near}, which
-     * describes the memory page that the user has selected.
+     * Parses a line that the user has typed. If the line omits a process or an address, the default comes from the
+     * memory page that the user has selected.
      */
-    static WholeCall parse(String line, SelectedPage near) {
-        List<String> arguments =
+    static WholeCall parse(String line, SelectedPage selected) {
+        List<String> acceptedArguments =
                 CallType.named(firstWord(line)).args().stream().map(Arg::text).toList();
         // Add each of these four arguments that the call takes and the user has left out.
-        String complete = near.appendDefaultArguments(line, arguments, "mm", "va", "child", "to");
+        String complete = selected.appendDefaultArguments(line, acceptedArguments, "mm", "va", "child", "to");
         try {
-            return new WholeCall(
-                    Call.parse(VALUE_IN_STEP_NOTATION.matcher(complete).replaceAll(value -> inDecimal(value.group()))));
+            String decimalLine = VALUE_IN_STEP_NOTATION.matcher(complete).replaceAll(value -> inDecimal(value.group()));
+            return new WholeCall(Call.parse(decimalLine));
         } catch (IllegalArgumentException e) {
             throw new BadInput(firstWord(line) + ": " + e.getMessage());
         }
@@ -90,21 +92,22 @@ record WholeCall(Call call) implements Moves.Move {
         return call.toString();
     }
 
+    /** Returns the steps that the call would take from the state {@code start}. */
     @Override
     public List<Op> steps(Machine start) {
-        // A dry run, which only collects the steps.
-        CallInProgress trial = begin(start);
-        requireEffect(trial.finishFrom(start), trial, start);
-        return trial.steps();
+        CallInProgress dryRun = begin(start);
+        PlanMove ending = dryRun.finishFrom(start);
+        requireEffect(ending, dryRun, start);
+        return dryRun.steps();
     }
 
     @Override
     public void runOn(LiveRun run) {
         Machine start = run.machine();
         CallInProgress running = begin(start);
-        PlanMove lastMove = running.finishIn(run);
+        PlanMove ending = running.finishIn(run);
         if (!run.isOver()) {
-            requireEffect(lastMove, running, start);
+            requireEffect(ending, running, start);
         }
     }
 
@@ -116,10 +119,10 @@ record WholeCall(Call call) implements Moves.Move {
     /**
      * Refuses a call that could not finish, that needs something the model lacks, or that took no step.
      *
-     * @param lastMove the call's last move, or null if it did not finish
+     * @param ending says how the call ended, or is null if the call could not finish
      */
-    private void requireEffect(@Nullable PlanMove lastMove, CallInProgress ended, Machine start) {
-        if (lastMove == null) {
+    private void requireEffect(@Nullable PlanMove ending, CallInProgress progress, Machine start) {
+        if (ending == null) {
             List<String> otherWorkInProgress = Finishing.unfinished(start);
             // For example: "mmap is not possible: one of its steps is not, or the machine has no room".
             throw refusal(
@@ -127,33 +130,35 @@ record WholeCall(Call call) implements Moves.Move {
                             ? "one of its steps is not, or the machine has no room"
                             : "it waits; in progress: " + String.join(", ", otherWorkInProgress));
         }
-        Optional<String> lacking = firstRemark(lastMove, Remark.Kind.LACKS);
+        Optional<String> lacking = firstRemark(ending, Remark.Kind.LACKS);
         if (lacking.isPresent()) {
             throw refusal("the model lacks " + lacking.get());
         }
-        if (ended.steps().isEmpty()) {
-            throw refusal(firstRemark(lastMove, Remark.Kind.RESULT)
-                    .or(() -> firstRemark(lastMove, Remark.Kind.SIGNAL))
-                    .map(end -> "it only gives " + end)
-                    .orElse("it has nothing to do"));
+        if (progress.steps().isEmpty()) {
+            Optional<String> resultOrSignal =
+                    firstRemark(ending, Remark.Kind.RESULT).or(() -> firstRemark(ending, Remark.Kind.SIGNAL));
+            throw refusal(resultOrSignal.map(text -> "it only gives " + text).orElse("it has nothing to do"));
         }
     }
 
-    /** The first value of this kind that a move reports, such as the call's result or the signal that ends it. */
-    private static Optional<String> firstRemark(PlanMove move, Remark.Kind kind) {
-        return move.remarks().stream()
+    /**
+     * Returns the text of the first remark of one kind. A remark is a fact that the call reports, such as its result or
+     * the signal that ended it.
+     */
+    private static Optional<String> firstRemark(PlanMove ending, Remark.Kind kind) {
+        return ending.remarks().stream()
                 .filter(remark -> remark.kind() == kind)
                 .map(Remark::value)
                 .findFirst();
     }
 
     /**
-     * Refuses a call whose arguments do not fit the machine. A litmus test gets a machine that is sized for its calls,
-     * but on the page the machine exists first.
+     * Refuses a call whose arguments do not fit the modelled machine. The machine has fixed numbers of processes, pages
+     * and so on, which were chosen before the user typed the call.
      */
     private void checkArguments(Machine machine) {
         Bounds bounds = machine.bounds();
-        // Indexes and values count from 0, so using number n needs a machine with n + 1 of them.
+        // Numbering starts at 0. For example, a call that uses process 2 needs a machine with 3 processes.
         requireAtMost(1 + Math.max(call.mm(), call.get(Arg.CHILD)), bounds.mms(), "address space");
         if (call.type().takes(Arg.VA)) {
             requireAtMost(Math.max(call.range().end(), call.destination().end()), bounds.vas(), "virtual page");
@@ -162,6 +167,7 @@ record WholeCall(Call call) implements Moves.Move {
         if (call.is(Arg.MAP, "shared") || actsOnFile) {
             requireAtMost(call.get(Arg.OFF) + call.len(), bounds.offsets(), "shmem page");
         }
+        // A granule is the part of a page that one tag covers.
         requireAtMost(call.get(Arg.GRANULE) + call.get(Arg.GRANULES), bounds.granules(), "granule");
         requireAtMost(1 + call.get(Arg.TAG), bounds.tags(), "tag value");
         requireAtMost(1 + CallPlans.dataValue(call.get(Arg.DATA)), bounds.data(), "data value");
@@ -172,7 +178,9 @@ record WholeCall(Call call) implements Moves.Move {
             throw refusal(
                     "the child exists already, in a machine with " + Phrases.count(bounds.mms(), "address space"));
         }
-        if (Stream.of(Arg.RACE, Arg.DELAY, Arg.FAIL_NTH).anyMatch(call::has)) {
+        boolean asksForRaceOrFailure =
+                Stream.of(Arg.RACE, Arg.DELAY, Arg.FAIL_NTH).anyMatch(call::has);
+        if (asksForRaceOrFailure) {
             throw refusal("a race or a failure needs single steps");
         }
     }

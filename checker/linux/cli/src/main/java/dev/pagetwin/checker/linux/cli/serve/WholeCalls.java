@@ -23,27 +23,37 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Lets the live page, the interactive view of the model in the browser, offer whole system calls ({@link WholeCall})
- * beside the model's single steps. The page's search then tries these calls too, at each address near the selected
- * page.
+ * Adds whole system calls ({@link WholeCall}) to pagetwin's browser view of the model, which otherwise advances by
+ * single kernel steps. In the interface {@link Moves}, a <em>move</em> is a group of steps that run together. Here each
+ * move is one system call.
+ *
+ * <p>The user can type a call, or pick it from a menu. The browser view can also search for a failure, and then tries
+ * these calls at each address near the memory page that the user has selected.
  */
 public final class WholeCalls implements Moves {
     private WholeCalls() {}
 
     /**
-     * Like {@link ServedModel#openFile}, but the page takes whole calls, and the file may be a litmus test.
+     * Creates the model for a browser view that accepts system calls.
      *
+     * @param file the steps to begin with, or null. The file may be a litmus test, which is a script of system calls
+     * @param chosenDesign the implementation under test, or null for the default
+     * @param compare how the implementation is compared with the specification
      * @throws BadInput if the file is malformed, or does not suit the design
-     * @throws Unsupported if the run is too long for a page, or the model lacks a call of the test
+     * @throws Unsupported if the run is too long to display, or the model lacks a call of the test
      */
-    public static ServedModel opening(@Nullable Path file, @Nullable Design selected, Compare compare) {
+    public static ServedModel opening(@Nullable Path file, @Nullable Design chosenDesign, Compare compare) {
         if (file == null || !file.toString().endsWith(Litmus.EXTENSION)) {
-            return ServedModel.openFile(file, selected, compare).withMoves(new WholeCalls());
+            return ServedModel.openFile(file, chosenDesign, compare).withMoves(new WholeCalls());
         }
-        Design design = selected == null ? Designs.reference() : selected;
+        Design design = chosenDesign == null ? Designs.reference() : chosenDesign;
         Litmus test = LitmusFiles.read(CexFiles.resolveArgument(file)).forPageSize(DesignColumn.PAGE_SIZE);
-        Litmus.Case first = test.cases().get(0);
-        SizedRun run = new CaseRunner(design, compare).example(test, first.withProgram(first.withoutReadBack()));
+        // A test can expand into several cases. Show the first case, without the extra calls that pagetwin may have
+        // appended to read all pages back.
+        Litmus.Case firstCase = test.cases().get(0);
+        Litmus.Case shownCase = firstCase.withProgram(firstCase.withoutReadBack());
+        // Turn the calls into the steps of one run, preferably a run that fails.
+        SizedRun run = new CaseRunner(design, compare).example(test, shownCase);
         return ServedModel.openRun(run, design, compare).withMoves(new WholeCalls());
     }
 
@@ -53,25 +63,25 @@ public final class WholeCalls implements Moves {
     }
 
     @Override
-    public @Nullable Move parse(String line, SelectedPage near) {
-        return WholeCall.isCall(line) ? WholeCall.parse(line, near) : null;
+    public @Nullable Move parse(String line, SelectedPage selected) {
+        return WholeCall.isCall(line) ? WholeCall.parse(line, selected) : null;
     }
 
     @Override
-    public List<Move> movesToOffer(MmId mm, SelectedPage near) {
+    public List<Move> movesToOffer(MmId mm, SelectedPage selected) {
         List<Move> calls = new ArrayList<>();
         for (CallType type : CallType.values()) {
-            calls.addAll(OfferedCalls.of(type, mm, near));
+            calls.addAll(OfferedCalls.of(type, mm, selected));
         }
         return calls;
     }
 
     @Override
-    public List<Move> movesToSearch(SelectedPage near) {
+    public List<Move> movesToSearch(SelectedPage selected) {
         List<Move> calls = new ArrayList<>();
-        for (Va va : near.nearbyAddresses()) {
-            for (MmId mm : near.machine().mms().keys()) {
-                calls.addAll(movesToOffer(mm, new SelectedPage(near.machine(), mm, va)));
+        for (Va va : selected.nearbyAddresses()) {
+            for (MmId mm : selected.machine().mms().keys()) {
+                calls.addAll(movesToOffer(mm, new SelectedPage(selected.machine(), mm, va)));
             }
         }
         return calls.stream().distinct().toList();

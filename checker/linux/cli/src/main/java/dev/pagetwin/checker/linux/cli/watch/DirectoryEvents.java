@@ -34,7 +34,10 @@ final class DirectoryEvents implements AutoCloseable {
         }
     }
 
-    /** Watches a directory. If it does not exist, this watches its nearest ancestor, which reports its creation. */
+    /**
+     * Watches a directory. If the directory is missing or unreadable, watches its nearest usable ancestor instead. The
+     * ancestor gets an event when the missing child is created.
+     */
     void watch(Path directory) {
         try {
             directory
@@ -80,8 +83,9 @@ final class DirectoryEvents implements AutoCloseable {
     }
 
     /**
-     * Returns the real paths that have changed since the last call. If a directory has lost events or is gone, its own
-     * path is returned.
+     * Returns the paths that have changed since the last call, with symbolic links to directories resolved. If a
+     * watched directory was deleted, or if inotify has dropped some of its events, the result includes the directory
+     * itself.
      */
     Set<Path> takeChangedPaths() {
         Set<Path> changed = new HashSet<>();

@@ -24,11 +24,12 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells {@code run --watch} which tests the user has saved, and whether the kernel's files have changed.
+ * Detects saved files for {@code run --watch}, which runs tests again whenever the user saves a test or changes the
+ * kernel.
  *
- * <p>It keeps a <em>stamp</em> of each file: its inode, size and change time. An inotify event is only a reason to take
- * all stamps again and compare them, so it does not matter whether an editor writes in place or renames a copy. The
- * sources of a kernel tree are too many for that, and are left to {@link TreeWatch}.
+ * <p>This class keeps a <em>stamp</em> of each file: its inode, size and change time. After any inotify event, it takes
+ * all stamps again and compares them with the old stamps. So it does not matter whether an editor writes in place or
+ * renames a copy. A kernel tree has too many source files for this method, so {@link TreeWatch} follows those.
  */
 final class Saves implements AutoCloseable {
     /**
@@ -38,8 +39,8 @@ final class Saves implements AutoCloseable {
     private static final Duration QUIET_PERIOD = Duration.ofMillis(100);
 
     /**
-     * Matches the files that count in a directory of patches: quilt's {@code series} file, and patches that are not
-     * hidden. Other files are ignored, since they may be the output of a run.
+     * Matches the files that count in a directory of patches: quilt's {@code series} file, and patches whose names do
+     * not begin with a dot. Other files are ignored, since pagetwin may write its own output there.
      */
     private static final Pattern PATCH_FILE_NAME = Pattern.compile("series|[^.].*\\.(patch|diff|mbox|mbx|eml)(\\.gz)?");
 
@@ -69,7 +70,7 @@ final class Saves implements AutoCloseable {
         stampsOfLastRun = watchAndStampFiles();
     }
 
-    /** All tests as of the last save. A directory is replaced by the litmus tests in it. */
+    /** All tests as of the last save. A directory among the inputs stands for the {@code .litmus} test files in it. */
     List<Path> tests() {
         return List.copyOf(stampsOfLastRun.tests().keySet());
     }
@@ -80,26 +81,27 @@ final class Saves implements AutoCloseable {
      */
     @Nullable
     Saved await(Stop stop) {
-        SortedSet<Path> kernelFiles = new TreeSet<>();
+        SortedSet<Path> changedKernelFiles = new TreeSet<>();
         Stamps latest = stampsOfLastRun;
         while (!stop.shouldStop()) {
             LockSupport.parkNanos(QUIET_PERIOD.toNanos());
             List<Path> changedSources = treeWatch == null ? List.of() : treeWatch.takeChangedSources();
-            kernelFiles.addAll(changedSources);
-            Stamps earlier = latest;
+            changedKernelFiles.addAll(changedSources);
+            Stamps beforePause = latest;
             if (!events.takeChangedPaths().isEmpty()) {
                 latest = watchAndStampFiles();
             }
-            boolean isQuiet = changedSources.isEmpty() && latest.equals(earlier);
-            boolean hasChanges = !kernelFiles.isEmpty() || !latest.equals(stampsOfLastRun);
-            if (isQuiet && hasChanges) {
-                kernelFiles.addAll(newOrChanged(stampsOfLastRun.kernelFiles(), latest.kernelFiles()));
-                // The reverse comparison finds deleted files. A patch that is gone changes the series too.
-                kernelFiles.addAll(newOrChanged(latest.kernelFiles(), stampsOfLastRun.kernelFiles()));
-                List<Path> tests = newOrChanged(stampsOfLastRun.tests(), latest.tests());
+            boolean wasQuietDuringPause = changedSources.isEmpty() && latest.equals(beforePause);
+            boolean hasChangedSinceLastRun = !changedKernelFiles.isEmpty() || !latest.equals(stampsOfLastRun);
+            if (wasQuietDuringPause && hasChangedSinceLastRun) {
+                changedKernelFiles.addAll(newOrChanged(stampsOfLastRun.kernelFiles(), latest.kernelFiles()));
+                // The reverse comparison finds deleted files. Deleting a patch changes the kernel too.
+                changedKernelFiles.addAll(newOrChanged(latest.kernelFiles(), stampsOfLastRun.kernelFiles()));
+                List<Path> changedTests = newOrChanged(stampsOfLastRun.tests(), latest.tests());
                 stampsOfLastRun = latest;
-                if (!tests.isEmpty() || !kernelFiles.isEmpty()) {
-                    return new Saved(tests, kernelFiles);
+                // If the user has only deleted a test, there is nothing to run.
+                if (!changedTests.isEmpty() || !changedKernelFiles.isEmpty()) {
+                    return new Saved(changedTests, changedKernelFiles);
                 }
             }
         }
@@ -122,8 +124,8 @@ final class Saves implements AutoCloseable {
         for (Path argument : inputs.tests()) {
             for (Path test : testsOf(CexFiles.resolveArgument(argument))) {
                 String stamp = filesOf(test).stream().map(this::watchAndStamp).collect(Collectors.joining());
-                // An empty stamp means that the files are missing. A kernel selftest is kept anyway, because the patch
-                // series may add it.
+                // An empty stamp means that the test's files are missing, and the test is then left out. A missing
+                // kernel selftest is kept, because the patch series may create it.
                 boolean isSelftest = treeWatch != null && test.normalize().startsWith(UserProgram.SELFTESTS);
                 if (!stamp.isEmpty() || isSelftest) {
                     tests.put(test, stamp);
@@ -149,8 +151,9 @@ final class Saves implements AutoCloseable {
     }
 
     /**
-     * The files that a test is made from. A test may be a command line, whose files then count. So do the headers that
-     * its C files include, and the C source of a kernel selftest.
+     * Returns the files that a test is made from. A test is a file, or a command line that names programs. For a C
+     * file, the result also has the headers that it includes. For a kernel selftest, it also has the selftest's C
+     * source.
      */
     private static List<Path> filesOf(Path test) {
         List<Path> files = new ArrayList<>();

@@ -13,17 +13,20 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Notices changes of the sources in a kernel tree, for {@code run --watch}. The files are too many to compare after
- * each event as {@link Saves} does, so this trusts the paths in the events.
+ * Notices changes of the sources in a kernel tree, so that {@code run --watch} can run its tests again. A tree has too
+ * many files to check them all after each inotify event. So this class simply reports the paths that the events name.
  */
 final class TreeWatch implements AutoCloseable {
     /**
-     * The paths that a kernel build may read: sources by their suffix, makefiles and Kconfig files, and scripts without
-     * a suffix. The pattern names the files that count, and not the files to ignore. Otherwise a report that pagetwin
-     * writes into the tree might count as a change, and each run would start the next.
+     * Matches the paths that a kernel build may read. All other files are ignored. That matters because pagetwin may
+     * write a report into the tree: if the report counted as a change, each run would start another run.
      */
-    private static final Pattern SOURCE = Pattern.compile(".*\\.([chS]|rs|lds|tbl|sh|awk|pl|bc|asn1|mk|uc)|.*_shipped"
-            + "|(.*/)?(Makefile|Kbuild|Kconfig|localversion)[^/]*|(scripts|arch/arm64/tools)/(.*/)?[a-z][^/.]*");
+    private static final Pattern SOURCE = Pattern.compile(String.join(
+            "|",
+            ".*\\.([chS]|rs|lds|tbl|sh|awk|pl|bc|asn1|mk|uc)", // sources, by their suffix
+            ".*_shipped", // pre-generated sources
+            "(.*/)?(Makefile|Kbuild|Kconfig|localversion)[^/]*", // the files that control the build
+            "(scripts|arch/arm64/tools)/(.*/)?[a-z][^/.]*")); // scripts without a suffix
 
     private final Path tree;
     private final DirectoryEvents events = new DirectoryEvents();
@@ -36,22 +39,24 @@ final class TreeWatch implements AutoCloseable {
             throw new BadInput("--tree " + given + ": no such directory; give a Linux source tree");
         }
         events.watch(tree);
-        for (Path top : DirectoryEvents.entries(tree)) {
-            if (Files.isDirectory(top) && TreeFiles.isSource(top)) {
-                events.watchAndListFilesBelow(top);
+        for (Path topLevelEntry : DirectoryEvents.entries(tree)) {
+            if (Files.isDirectory(topLevelEntry) && TreeFiles.isSource(topLevelEntry)) {
+                events.watchAndListFilesBelow(topLevelEntry);
             }
         }
     }
 
     /**
-     * The files in which git records a move of HEAD. A commit changes the series under test without touching a source.
+     * Returns the files that git writes when HEAD moves. The caller must watch them too, because a commit changes the
+     * patch series under test even though no source file changes.
      */
     List<Path> headFiles() {
         Path git = tree.resolve(".git");
         if (Files.isRegularFile(git)) {
             // In a worktree, .git is a file that names the real directory.
-            git = tree.resolve(
-                    Directories.readLatin1(git).replaceFirst("^gitdir:", "").strip());
+            String gitDirectory =
+                    Directories.readLatin1(git).replaceFirst("^gitdir:", "").strip();
+            git = tree.resolve(gitDirectory);
         }
         return Files.isDirectory(git) ? List.of(git.resolve("HEAD"), git.resolve("logs/HEAD")) : List.of();
     }
@@ -63,22 +68,27 @@ final class TreeWatch implements AutoCloseable {
             if (!isInKernel(path)) {
                 continue;
             }
-            changed.addAll(
-                    Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
-                            ? events.watchAndListFilesBelow(path)
-                            : List.of(path));
+            if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+                // The directory may be new, so start to watch it, and count all its files as changed.
+                changed.addAll(events.watchAndListFilesBelow(path));
+            } else {
+                changed.add(path);
+            }
         }
-        return changed.stream().map(tree::relativize).filter(this::isSource).toList();
+        return changed.stream().map(tree::relativize).filter(this::isBuildInput).toList();
     }
 
-    /** Whether a path is below a top-level entry of the tree that belongs to the kernel's sources. */
+    /** Whether a path's top-level entry, such as {@code mm}, is part of the kernel, and not patches or build output. */
     private boolean isInKernel(Path path) {
-        return path.startsWith(tree)
-                && !path.equals(tree)
-                && TreeFiles.isSource(tree.resolve(tree.relativize(path).getName(0)));
+        if (!path.startsWith(tree) || path.equals(tree)) {
+            return false;
+        }
+        Path topLevelEntry = tree.resolve(tree.relativize(path).getName(0));
+        return TreeFiles.isSource(topLevelEntry);
     }
 
-    private boolean isSource(Path file) {
+    /** Whether a file matches {@link #SOURCE}, and was not generated by a build, an editor or pagetwin. */
+    private boolean isBuildInput(Path file) {
         String path = file.toString();
         return SOURCE.matcher(path).matches()
                 && !path.contains("include/generated/")

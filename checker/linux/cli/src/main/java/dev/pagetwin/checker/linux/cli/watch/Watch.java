@@ -17,8 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The loop of {@code run --watch}: runs the tests, waits for the user to save a file, and runs tests again, until
- * Ctrl-C. A saved test runs alone. If a file of the kernel has changed, the kernel is opened anew and all tests run.
- * {@link Saves} detects the changes.
+ * Ctrl-C. If the user saves a test, that test runs again. If a file of the kernel changes, the kernel is loaded again
+ * and all tests run. {@link Saves} detects the changes.
  */
 public final class Watch {
     /**
@@ -36,8 +36,8 @@ public final class Watch {
     private final Runnable closeKernel;
 
     /**
-     * The tests whose last run ended in an error, such as a syntax error in one of its files. They are run again after
-     * the next save.
+     * The tests whose last run gave no result because of an error, such as a syntax error in a test. They are run again
+     * after the next save.
      */
     private final Set<Path> testsWithoutResult = new HashSet<>();
 
@@ -88,27 +88,27 @@ public final class Watch {
     }
 
     /**
-     * Runs the tests after a save, in two separate runs. The first run retries the tests that ended in an error last
-     * time. The second run has the saved tests. This way, an error in another file cannot hide the result of a saved
-     * test.
+     * Runs tests after a save. It first retries the tests that gave no result last time, and then runs the tests that
+     * the save affects. These are two separate runs, because one broken test ends a whole run with an error, and would
+     * hide the result of the test that the user has just saved.
      */
     private void runAfterSave(Saves.Saved saved, List<Path> allTests) {
         boolean kernelHasChanged = !saved.kernelFiles().isEmpty();
         if (kernelHasChanged) {
             closeKernel.run();
         }
-        List<Path> tests = kernelHasChanged ? allTests : saved.tests();
+        List<Path> affectedTests = kernelHasChanged ? allTests : saved.tests();
         List<Path> testsToRetry = allTests.stream()
-                .filter(test -> testsWithoutResult.contains(test) && !tests.contains(test))
+                .filter(test -> testsWithoutResult.contains(test) && !affectedTests.contains(test))
                 .toList();
         printLine("");
         if (!testsToRetry.isEmpty()) {
             printLine("watch: " + abbreviate(testsToRetry) + " had no result yet");
-            run(testsToRetry, testsToRetry);
+            run(/* arguments= */ testsToRetry, testsToRetry);
         }
-        if (!tests.isEmpty() && !command.stop().shouldStop()) {
-            printLine("watch: " + abbreviate(kernelHasChanged ? saved.kernelFiles() : tests) + " changed");
-            run(tests, tests);
+        if (!affectedTests.isEmpty() && !command.stop().shouldStop()) {
+            printLine("watch: " + abbreviate(kernelHasChanged ? saved.kernelFiles() : affectedTests) + " changed");
+            run(/* arguments= */ affectedTests, affectedTests);
         }
     }
 
@@ -119,7 +119,8 @@ public final class Watch {
      * @param tests {@code arguments}, with each directory replaced by its tests
      */
     private void run(List<Path> arguments, List<Path> tests) {
-        // The program's list of errors in writing output files, which it would otherwise print only at exit.
+        // The run adds a message to this shared list if it cannot write an output file. pagetwin normally prints the
+        // list at exit. In watch mode, we print and clear it after each run.
         List<String> errors = command.root().writeErrors();
         try {
             int code = runTests.applyAsInt(arguments);

@@ -11,7 +11,7 @@ import java.util.List;
  */
 public record IfSection(List<Arm> arms) {
     /**
-     * The code after one directive.
+     * One arm: a directive, and the code that it controls.
      *
      * @param last the line of the directive that ends the arm; {@link Integer#MAX_VALUE} if the {@code #endif} is
      *     missing
@@ -22,13 +22,17 @@ public record IfSection(List<Arm> arms) {
             return directive.first();
         }
 
-        /** Whether the place just before a line is in this arm. */
+        /** Whether code inserted just before this line would be inside the arm. */
         public boolean reaches(int line) {
             return first() < line && line <= last;
         }
 
-        /** The tokens of the condition as {@code #if} would have them. For {@code #else} that is 1. */
+        /**
+         * Returns the tokens of the arm's condition, rewritten as the expression of an {@code #if}. For example,
+         * {@code #ifndef X} gives {@code ! defined X}, and {@code #else} gives {@code 1}.
+         */
         public List<String> condition() {
+            // A directive's tokens are "#", its keyword, its operands, and an end-of-line marker.
             List<String> words = directive.words();
             List<String> condition = new ArrayList<>();
             switch (words.get(1)) {
@@ -39,28 +43,32 @@ public record IfSection(List<Arm> arms) {
                 case "ifndef", "elifndef" -> condition.addAll(List.of("!", "defined"));
                 default -> {}
             }
-            for (String word : words.subList(2, words.size() - 1)) {
+            List<String> operands = words.subList(2, words.size() - 1);
+            for (String word : operands) {
                 condition.add(word.strip());
             }
             return condition;
         }
     }
 
-    /** The sections of a file in the order of their beginnings, so an outer one precedes those in it. */
+    /** Returns all conditionals of a file, ordered by their first lines. */
     public static List<IfSection> in(SourceFile file) {
+        // A section is collected as the list of its directives. The stack has the sections whose #endif is yet to come.
         List<List<Unit>> sections = new ArrayList<>();
-        Deque<List<Unit>> open = new ArrayDeque<>();
+        Deque<List<Unit>> openSections = new ArrayDeque<>();
         for (Unit unit : file.units()) {
             if (unit.kind() != Unit.Kind.CONDITIONAL) {
                 continue;
             }
-            if (unit.words().get(1).startsWith("if") || open.isEmpty()) {
-                open.push(new ArrayList<>());
-                sections.add(open.element());
+            // #if, #ifdef and #ifndef begin a section. So does a stray #else, #elif or #endif that has no #if.
+            if (keywordOf(unit).startsWith("if") || openSections.isEmpty()) {
+                List<Unit> section = new ArrayList<>();
+                openSections.push(section);
+                sections.add(section);
             }
-            open.element().add(unit);
+            openSections.element().add(unit);
             if (isEndif(unit)) {
-                open.pop();
+                openSections.pop();
             }
         }
         return sections.stream().map(IfSection::of).toList();
@@ -76,6 +84,11 @@ public record IfSection(List<Arm> arms) {
     }
 
     private static boolean isEndif(Unit directive) {
-        return directive.words().get(1).equals("endif");
+        return keywordOf(directive).equals("endif");
+    }
+
+    /** The token after the {@code #}, such as {@code ifdef}. */
+    private static String keywordOf(Unit directive) {
+        return directive.words().get(1);
     }
 }

@@ -5,8 +5,8 @@ import java.util.stream.IntStream;
 
 /**
  * A cursor over the tokens of C or assembly, before or after preprocessing. It accepts any text: if a literal or a
- * comment is never closed, its opening character counts as punctuation. It allocates nothing for a token, since it
- * reads megabytes for each object file of a kernel.
+ * comment is never closed, its opening character counts as punctuation. Moving to the next token allocates nothing,
+ * because the lexer must read megabytes of text for each object file of a kernel.
  */
 public final class Lexer {
     public enum Kind {
@@ -17,7 +17,7 @@ public final class Lexer {
         /** A bracket or an operator. The {@code =} of a compound assignment is a token of its own. */
         PUNCTUATION,
         COMMENT,
-        /** The end of a line that no backslash continues. */
+        /** The end of a line, unless a backslash precedes it. */
         NEWLINE
     }
 
@@ -40,7 +40,7 @@ public final class Lexer {
         this.chars = source.toCharArray();
     }
 
-    /** Replaces the tokens of some kinds with spaces. All offsets and line numbers stay. */
+    /** Replaces all tokens of the given kinds with spaces. Offsets and line numbers do not change. */
     public static String blank(String source, Kind... kinds) {
         List<Kind> blanked = List.of(kinds);
         char[] text = source.toCharArray();
@@ -100,8 +100,9 @@ public final class Lexer {
     }
 
     /**
-     * Extends the current token over the characters that follow it, as long as they are in {@code characters}. Does
-     * nothing unless the token also begins with one of these characters.
+     * Merges a run of characters into one token, if the current token begins with one of {@code characters}. The token
+     * then grows as long as the next character is also in {@code characters}. For example, with {@code "+="} the token
+     * {@code +} in {@code a += b} becomes {@code +=}.
      */
     public void joinAdjacent(String characters) {
         if (characters.indexOf(chars[start]) < 0) {

@@ -20,8 +20,10 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
     private static final Pattern ASSEMBLER_MACRO = Pattern.compile("\n[ \t]*\\.macro\\s");
 
     public static SourceFile of(String path, String text) {
-        // A header may hold assembly too. It then has assembler macros, and no C function body.
-        boolean assembly = path.endsWith(".S") || (ASSEMBLER_MACRO.matcher(text).find() && !text.contains("\n{"));
+        // A .h file can be assembly too. We assume so if it has a ".macro", and no line begins with the opening brace
+        // of a C function.
+        boolean isAssemblyHeader = ASSEMBLER_MACRO.matcher(text).find() && !text.contains("\n{");
+        boolean assembly = path.endsWith(".S") || isAssemblyHeader;
         List<Token> tokens = Token.scan(text, assembly);
         List<Unit> units = UnitParser.parse(tokens, assembly);
         return new SourceFile(path, tokens, units, functions(path, units));
@@ -33,10 +35,11 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         int start = -1;
         for (int i = 0; i < units.size(); i++) {
             Unit unit = units.get(i);
-            String word = unit.words().get(0);
-            if (unit.is(Unit.Kind.SIGNATURE) || word.startsWith("SYM_FUNC_START")) {
+            String firstWord = unit.words().get(0);
+            // SYM_FUNC_START and SYM_FUNC_END enclose a function in assembly.
+            if (unit.is(Unit.Kind.SIGNATURE) || firstWord.startsWith("SYM_FUNC_START")) {
                 start = i;
-            } else if (start >= 0 && (closesFunction(unit) || word.equals("SYM_FUNC_END"))) {
+            } else if (start >= 0 && (closesFunction(unit) || firstWord.equals("SYM_FUNC_END"))) {
                 functions.add(new SourceFunction(path, name(units.get(start)), units.subList(start, i + 1)));
                 start = -1;
             }
@@ -44,28 +47,33 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         return functions;
     }
 
+    /** Whether a unit is the closing brace of a function's body, which has nesting depth 1. */
     private static boolean closesFunction(Unit unit) {
         return unit.is(Unit.Kind.CLOSE) && unit.depth() == 1;
     }
 
-    /** Assembly functions and system calls have their name in a macro's argument. */
-    private static String name(Unit signature) {
-        List<String> words = signature.words();
-        String argument = words.get(Math.min(words.indexOf("(") + 1, words.size() - 1));
-        if (signature.name().contains("SYSCALL_DEFINE")) {
-            return "sys_" + argument;
+    /**
+     * Returns the name of the function that begins with this unit. The name may be the first argument of a macro:
+     * {@code SYM_FUNC_START(copy_page)} gives {@code copy_page}, and {@code SYSCALL_DEFINE1(brk, ...)} gives
+     * {@code sys_brk}.
+     */
+    private static String name(Unit firstUnit) {
+        List<String> words = firstUnit.words();
+        String firstArgument = words.get(Math.min(words.indexOf("(") + 1, words.size() - 1));
+        if (firstUnit.name().contains("SYSCALL_DEFINE")) {
+            return "sys_" + firstArgument;
         }
-        return signature.is(Unit.Kind.SIGNATURE) ? signature.name() : argument;
+        boolean isCFunction = firstUnit.is(Unit.Kind.SIGNATURE);
+        return isCFunction ? firstUnit.name() : firstArgument;
     }
 
     /**
-     * Returns the words of a function, followed by the words of each macro that it uses and that this file defines. The
-     * result does not depend on comments or layout.
+     * Returns the words of a function, followed by the words of the macros that the function uses. Only macros that are
+     * defined in this file count. The result does not depend on comments or layout.
      */
     public List<String> withMacros(SourceFunction function) {
         Map<String, List<Unit>> macrosNotYetAdded = units.stream()
-                .filter(unit ->
-                        unit.is(Unit.Kind.DEFINITION) && unit.words().get(0).equals("#"))
+                .filter(SourceFile::definesMacro)
                 .collect(Collectors.groupingBy(Unit::name, HashMap::new, Collectors.toList()));
         List<String> words = new ArrayList<>();
         function.units().forEach(unit -> words.addAll(unit.words()));
@@ -77,6 +85,10 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
             }
         }
         return words;
+    }
+
+    private static boolean definesMacro(Unit unit) {
+        return unit.is(Unit.Kind.DEFINITION) && unit.words().get(0).equals("#");
     }
 
     public Optional<SourceFunction> functionAt(int line) {
@@ -108,21 +120,27 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         return IntStream.range(0, units.size()).filter(i -> units.get(i).overlaps(first, last));
     }
 
-    /** Whether all units on these lines are {@link Unit#isStructural}, and so have no code of their own. */
+    /** Whether these lines have no code that runs, but only braces, labels, declarations and the like. */
     public boolean hasOnlyStructuralUnits(int first, int last) {
         return unitIndexesOnLines(first, last).allMatch(i -> units.get(i).isStructural());
     }
 
-    /** The function around a unit, from its signature to its closing brace; empty outside functions. */
+    /**
+     * Returns the units of the C function that contains the unit at {@code index}, from the signature to the closing
+     * brace. Returns an empty list if that unit is outside any function.
+     */
     public List<Unit> functionAroundUnit(int index) {
         int start = index;
         while (start >= 0 && !units.get(start).is(Unit.Kind.SIGNATURE)) {
             start--;
         }
-        // start is -1 if no signature precedes the unit. If end < index, the function closed before the unit.
-        for (int end = start; start >= 0 && end < units.size(); end++) {
+        if (start < 0) {
+            return List.of();
+        }
+        for (int end = start; end < units.size(); end++) {
             if (closesFunction(units.get(end))) {
-                return end < index ? List.of() : units.subList(start, end + 1);
+                boolean endsBeforeUnit = end < index;
+                return endsBeforeUnit ? List.of() : units.subList(start, end + 1);
             }
         }
         return List.of();
@@ -140,12 +158,11 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
             if (unit.is(Unit.Kind.SIGNATURE)
                     && unit.words().contains("static")
                     && !wordsOfOther.contains(unit.name())) {
-                bodies.put(
-                        unit.name(),
-                        functionAroundUnit(i).stream()
-                                .skip(1)
-                                .flatMap(part -> part.words().stream())
-                                .toList());
+                List<String> body = functionAroundUnit(i).stream()
+                        .skip(1) // the signature
+                        .flatMap(bodyUnit -> bodyUnit.words().stream())
+                        .toList();
+                bodies.put(unit.name(), body);
             }
         }
         return bodies;

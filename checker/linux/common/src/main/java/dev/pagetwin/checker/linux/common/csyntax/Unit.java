@@ -6,27 +6,35 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * One piece of a source file: a statement, a declaration, a directive, the head of a branch or loop, a label or a
- * brace. For example, <code>if (a) { b(); }</code> is four units. A unit may span several lines.
+ * One piece of a C or assembly file: a statement, a declaration, a directive, the head of a branch or loop, a label or
+ * a brace. For example, <code>if (a) { b(); }</code> is four units: {@code if (a)}, the two braces, and {@code b();}. A
+ * unit may span several lines.
  *
  * @param name the name that it defines; empty if it defines none
  * @param first its first line
  * @param last its last line
  * @param end the offset after its last character
- * @param depth the number of blocks around it, counting those without braces; a brace is inside its block
+ * @param depth the number of blocks around it. The body of a branch or loop is a block even if it has no braces. A
+ *     brace has the same depth as the statements that it encloses
  * @param words the texts of its tokens
  */
 public record Unit(Kind kind, String name, int first, int last, int end, int depth, List<String> words) {
     /** Matches the words of a declaration without a value, such as {@code struct page * page ;}. */
     private static final Pattern VARIABLE = Pattern.compile("\\w+ [\\w*][\\w*,\\[\\] ]*;");
 
+    /** Matches the words of {@code ;}, {@code (void)x;} and {@code (void)(x);}, where x is a name or a number. */
+    private static final Pattern EMPTY_STATEMENT = Pattern.compile("(\\( void \\) (\\w+|\\( \\w+ \\)) )?;");
+
     public enum Kind {
+        /** The head of a function, before its body. */
         SIGNATURE,
         STATEMENT,
         /** The head of a branch or loop. */
         CONTROL,
         LABEL,
+        /** The opening brace of a block. */
         OPEN,
+        /** The closing brace of a block. */
         CLOSE,
         /** The definition of a macro, a variable, a type or an enumerator. */
         DEFINITION,
@@ -47,6 +55,7 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
                 tokens.stream().map(Token::text).toList());
     }
 
+    /** Whether part of this unit is on the lines {@code from} to {@code to}. False if that range is empty. */
     public boolean overlaps(int from, int to) {
         return from <= to && first <= to && from <= last;
     }
@@ -59,7 +68,10 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
         return names(words);
     }
 
-    /** The names among some words. For {@code a->b} or {@code a.b}, the result has only {@code .b}. */
+    /**
+     * Returns the identifiers among these words. A struct member gets a leading dot, and the variable before it is left
+     * out. For example, {@code x = a->b} gives {@code x} and {@code .b}.
+     */
     public static Set<String> names(List<String> words) {
         Set<String> names = new HashSet<>();
         for (int i = 0; i < words.size(); i++) {
@@ -75,18 +87,25 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
         return 0 <= index && index < words.size() && words.get(index).matches("\\.|->");
     }
 
-    /** A placeholder for a deleted statement, such as {@code (void)0;}. */
+    /** Whether this is a statement without any effect, such as {@code (void)0;}. */
     public boolean doesNothing() {
-        return kind == Kind.STATEMENT && String.join(" ", words).matches("(\\( void \\) (\\w+|\\( \\w+ \\)) )?;");
+        return kind == Kind.STATEMENT
+                && EMPTY_STATEMENT.matcher(String.join(" ", words)).matches();
     }
 
     /** Whether this unit has no code of its own, like a brace, a label, or a variable without a value. */
     public boolean isStructural() {
+        boolean isElseOrDo = is(Kind.CONTROL) && words.size() == 1;
         return is(Kind.OPEN, Kind.CLOSE, Kind.LABEL, Kind.CONDITIONAL, Kind.DECLARATION)
-                || is(Kind.CONTROL) && words.size() == 1
-                || is(Kind.STATEMENT)
-                        && !jumps()
-                        && VARIABLE.matcher(String.join(" ", words)).matches();
+                || isElseOrDo
+                || declaresVariableWithoutValue();
+    }
+
+    private boolean declaresVariableWithoutValue() {
+        // The pattern alone would also match a jump such as "return x ;".
+        return is(Kind.STATEMENT)
+                && !jumps()
+                && VARIABLE.matcher(String.join(" ", words)).matches();
     }
 
     public boolean is(Kind... kinds) {

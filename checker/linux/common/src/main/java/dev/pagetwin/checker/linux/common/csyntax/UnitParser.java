@@ -8,14 +8,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Groups the tokens of a source file into {@link Unit}s. It does not preprocess, and so relies on the kernel's coding
- * style instead of C's full grammar.
+ * Groups the tokens of a C or assembly file into {@link Unit}s: statements, declarations, directives, labels, braces,
+ * and the heads of functions, branches and loops. It does not preprocess, and so relies on the kernel's coding style
+ * instead of C's full grammar.
  *
  * <p>A directive or a line of assembly is one unit. Other tokens are collected as <em>pending</em> until one of them
  * completes a unit:
  *
  * <ul>
- *   <li>The opening brace of a block of code ends the pending tokens. Outside a function, they are a signature.
+ *   <li>The opening brace of a block of code ends the pending unit. Outside a function, that unit is the signature of
+ *       the function that begins here.
  *   <li>Inside a function, a semicolon ends a statement, and a colon ends a label. A closing parenthesis ends the head
  *       of a branch or loop, such as {@code if (x)}.
  *   <li>Outside a function, a semicolon ends a declaration or a definition.
@@ -33,7 +35,7 @@ final class UnitParser {
 
     /** The value of {@link #depth} inside each open pair of braces, innermost first. */
     private final Deque<Integer> openBlocks = new ArrayDeque<>();
-    /** The nesting of blocks and control statements; 0 outside a function. */
+    /** How deeply the current token is nested in blocks, branches and loops: 0 outside a function, 1 in its body. */
     private int depth;
 
     /** The number of unclosed brackets among the pending tokens. */
@@ -50,7 +52,8 @@ final class UnitParser {
             Token token = tokens.get(i);
             if (!token.directive() && !assembly) {
                 // A token of C. The last token of the file is treated as if a semicolon followed.
-                parser.accept(token, i + 1 < tokens.size() ? tokens.get(i + 1).text() : ";");
+                String next = i + 1 < tokens.size() ? tokens.get(i + 1).text() : ";";
+                parser.accept(token, next);
                 continue;
             }
             // A token of a directive or of assembly. Collect the line up to its end-of-line marker.
@@ -67,9 +70,10 @@ final class UnitParser {
     /** Takes one token of C. {@code next} is the text of the token after it. */
     private void accept(Token token, String next) {
         String text = token.text();
-        // In a function, "}" closes a block unless it closes a pending bracket, as in an initialiser. A "}" in the
-        // first column always closes a block.
-        if (text.equals("}") && depth > 0 && (openBrackets == 0 || token.firstColumn())) {
+        // In a function, a "}" normally closes a block. But if the pending tokens have an open bracket, the "}" belongs
+        // to them, as in an initialiser. A "}" in the first column closes a block even then.
+        boolean closesBlock = text.equals("}") && depth > 0 && (openBrackets == 0 || token.firstColumn());
+        if (closesBlock) {
             closeBlock(token);
         } else if (text.equals("{") && openBrackets == 0 && braceOpensCode()) {
             openBlock(token);
@@ -84,10 +88,12 @@ final class UnitParser {
         } else {
             endUnit(Kind.STATEMENT, "");
         }
-        // The head of a branch or loop has raised the depth already.
+        // The brace raises the depth, unless it follows the head of a branch or loop, which has done so already.
         boolean followsControlHead =
                 !units.isEmpty() && units.get(units.size() - 1).is(Kind.CONTROL);
-        depth += followsControlHead ? 0 : 1;
+        if (!followsControlHead) {
+            depth++;
+        }
         openBlocks.push(depth);
         units.add(Unit.of(Kind.OPEN, "", depth, List.of(brace)));
     }
@@ -109,8 +115,8 @@ final class UnitParser {
     }
 
     /**
-     * Whether a token ends a unit outside a function. A semicolon does. A macro call may lack its semicolon, so a
-     * closing parenthesis also does if {@code static} follows.
+     * Whether a token ends a unit outside a function. Normally only a semicolon does. But a macro call may lack its
+     * semicolon, so a closing parenthesis also ends the unit if the next token is {@code static}.
      */
     private static boolean endsTopLevelUnit(String text, String next) {
         return text.equals(";") || (text.equals(")") && next.equals("static"));
@@ -121,7 +127,8 @@ final class UnitParser {
         endUnit(Kind.STATEMENT, "");
         // Counting braces is unreliable, because both arms of an #ifdef may open the same block. So a closing brace in
         // the first column of a line always ends the function.
-        units.add(Unit.of(Kind.CLOSE, "", brace.firstColumn() ? 1 : openBlocks.element(), List.of(brace)));
+        int braceDepth = brace.firstColumn() ? 1 : openBlocks.element();
+        units.add(Unit.of(Kind.CLOSE, /* name= */ "", braceDepth, List.of(brace)));
         openBlocks.pop();
         if (brace.firstColumn()) {
             openBlocks.clear();
@@ -146,8 +153,8 @@ final class UnitParser {
      */
     private void endInsideFunction(String text, String next) {
         String first = pending.get(0).text();
-        // A loop macro, such as for_each_vma(), looks like a call, but is followed by a brace or a name and not by a
-        // semicolon. "return (x) y" and "typeof(x) y" look the same, and so are excluded.
+        // A loop macro, such as for_each_vma(), looks like a call. The difference is that a brace or a name follows it,
+        // and no semicolon. "return (x) y" and "typeof(x) y" also fit that pattern, but are not loops.
         boolean isLoopMacro = pending.size() > 2
                 && pending.get(1).text().equals("(")
                 && Token.isName(first)
@@ -175,10 +182,14 @@ final class UnitParser {
     private void endOutsideFunction() {
         List<String> words = pendingWords();
         int brace = words.indexOf("{");
-        // "enum {" or "enum name {": the keyword is one of the two words before the brace.
-        if (brace > 0 && words.subList(Math.max(0, brace - 2), brace).contains("enum")) {
+        // In "enum {" and "enum name {", the keyword is one of the two words before the brace.
+        boolean isEnum =
+                brace > 0 && words.subList(Math.max(0, brace - 2), brace).contains("enum");
+        boolean isDefineMacro =
+                words.stream().limit(2).anyMatch(word -> word.startsWith("DEFINE_")) && words.contains("(");
+        if (isEnum) {
             addEnumerators(brace);
-        } else if (words.stream().limit(2).anyMatch(word -> word.startsWith("DEFINE_")) && words.contains("(")) {
+        } else if (isDefineMacro) {
             // The macro, which may follow "static", defines the name that is its first argument.
             endUnit(Kind.DEFINITION, words.get(words.indexOf("(") + 1));
         } else if (brace < 0 && DeclarationWords.onlyDeclares(words)) {
@@ -194,8 +205,9 @@ final class UnitParser {
         for (int i = start; i < pending.size(); i++) {
             // A comma or the closing brace ends the enumerator that begins at "start".
             if (",}".contains(pending.get(i).text())) {
-                if (Token.isName(pending.get(start).text())) {
-                    units.add(Unit.of(Kind.DEFINITION, pending.get(start).text(), 0, pending.subList(start, i)));
+                String name = pending.get(start).text();
+                if (Token.isName(name)) {
+                    units.add(Unit.of(Kind.DEFINITION, name, /* depth= */ 0, pending.subList(start, i)));
                 }
                 start = i + 1;
             }

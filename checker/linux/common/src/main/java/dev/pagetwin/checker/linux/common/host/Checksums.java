@@ -22,46 +22,55 @@ public final class Checksums {
     private Checksums() {}
 
     /**
-     * Records a file, or the files that a directory has now.
+     * Writes the checksum list for a file, or for all files that are now below a directory.
      *
      * @throws IOException if a file cannot be read, or the checksums cannot be written
      */
     public static void record(Path path) throws IOException {
-        Path list = list(path);
+        Path list = listFileOf(path);
         Files.deleteIfExists(list);
         List<String> lines = new ArrayList<>();
-        for (Path file : Files.isDirectory(path) ? Directories.filesBelow(path) : List.of(path)) {
-            lines.add(of(file) + " " + Directories.parent(list).relativize(file.toAbsolutePath()));
+        List<Path> files = Files.isDirectory(path) ? Directories.filesBelow(path) : List.of(path);
+        for (Path file : files) {
+            lines.add(checksumOf(file) + " " + Directories.parent(list).relativize(file.toAbsolutePath()));
         }
         lines.add(END);
         Files.write(list, lines);
     }
 
-    /** Whether this path was recorded, and each of the recorded files is as it was. */
+    /** Whether this path has a complete checksum list, and each file on the list still has its checksum. */
     public static boolean intact(Path path) {
-        Path list = list(path);
+        Path list = listFileOf(path);
         try {
-            List<String> lines = Files.readAllLines(list);
-            for (String line : lines) {
+            for (String line : Files.readAllLines(list)) {
+                if (line.equals(END)) {
+                    return true;
+                }
                 String[] fields = line.split(" ", 2);
-                if (fields.length < 2 || !fields[0].equals(of(list.resolveSibling(fields[1])))) {
-                    // The first line that is not a matching checksum must be the end marker.
-                    return line.equals(END);
+                if (fields.length < 2) {
+                    return false;
+                }
+                String recordedChecksum = fields[0];
+                Path file = list.resolveSibling(fields[1]);
+                if (!recordedChecksum.equals(checksumOf(file))) {
+                    return false;
                 }
             }
-            return false;
+            return false; // the list was cut short before its last line
         } catch (IOException missing) {
             return false;
         }
     }
 
-    private static Path list(Path path) {
+    /** Where the checksum list is kept: inside a directory, or beside a single file. */
+    private static Path listFileOf(Path path) {
         return Files.isDirectory(path)
                 ? path.resolve("checksums")
                 : path.resolveSibling(Directories.name(path) + ".checksums");
     }
 
-    private static String of(Path file) throws IOException {
+    /** Returns {@code SIZE:CRC} for a file. */
+    private static String checksumOf(Path file) throws IOException {
         CRC32C sum = new CRC32C();
         try (InputStream in = Files.newInputStream(file)) {
             long size = in.transferTo(new CheckedOutputStream(OutputStream.nullOutputStream(), sum));

@@ -10,16 +10,20 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Confines a program with bubblewrap. It sees the system's programs and libraries, an empty {@code /tmp} and the paths
- * named here. It has no network, no home directory, no capabilities and none of the user's environment or processes.
- * CPU time, memory and disk space are not limited.
+ * Confines a program with the Linux sandboxing tool bubblewrap. The program sees the system's programs and libraries,
+ * an empty {@code /tmp}, and the paths in {@code readable} and {@code writable}. It has no network, no home directory
+ * and no capabilities. It cannot see the user's processes, and inherits only a few environment variables. CPU time,
+ * memory and disk space are not limited.
  *
- * @param bubblewrap the path of {@code bwrap}; empty if nothing is confined
+ * @param bubblewrap the path of {@code bwrap}, or the empty string to run programs unconfined
  */
 public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writable) {
     public static final Sandbox NONE = of("");
 
-    /** The program runs as PID 1. So all its children die when it ends, and its CPU time is accounted to us. */
+    /**
+     * The fixed options for bubblewrap. With {@code --as-pid-1}, all the program's children die when it ends, and its
+     * CPU time is accounted to pagetwin.
+     */
     private static final List<String> ISOLATION_OPTIONS = words(
             "--unshare-all --as-pid-1 --die-with-parent --new-session --cap-drop ALL --dev /dev --proc /proc --tmpfs /tmp");
 
@@ -27,8 +31,9 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
             words("/usr /bin /sbin /lib /lib32 /lib64 /nix/store /etc/alternatives /etc/ld.so.cache");
 
     /**
-     * The directories below PREFIX that a program in {@code PREFIX_DIRECTORIES/bin} needs. Other directories stay
-     * hidden, because a PREFIX such as {@code ~/.local} also holds private files.
+     * The directories that an installed program needs, relative to its installation prefix. For example,
+     * {@code ~/.local/bin/qemu} needs {@code ~/.local/lib}. The rest of the prefix stays hidden, because it may hold
+     * private files.
      */
     private static final List<String> PREFIX_DIRECTORIES =
             words("lib lib64 libexec include share/qemu share/bison aarch64-linux-gnu aarch64-none-linux-gnu");
@@ -62,17 +67,27 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
                 .toList();
     }
 
-    /** Adds what a program needs to run, if it is installed outside the system's directories. */
+    /**
+     * Returns a sandbox that can also run this program, even if it is installed outside the system's directories. If
+     * the path is a symbolic link, the directories of both the link and its target become readable.
+     */
     public Sandbox running(Path program) {
-        // Expose the program's bin directory and its siblings such as lib, also for the target of a symlink. Skip a
-        // directory that is visible anyway, or that contains the user's home.
         return reading(Stream.of(program, real(program))
-                .map(Directories::parent)
-                .flatMap(bin -> Stream.concat(
-                        Stream.of(bin), PREFIX_DIRECTORIES.stream().map(bin::resolveSibling)))
-                .filter(path -> SYSTEM_PATHS.stream().noneMatch(path::startsWith)
-                        && !CacheRoot.home().startsWith(path))
+                .flatMap(Sandbox::directoriesNeededBy)
+                .filter(Sandbox::shouldExpose)
                 .toArray(Path[]::new));
+    }
+
+    /** The program's own directory, such as {@code bin}, and the {@link #PREFIX_DIRECTORIES} beside it. */
+    private static Stream<Path> directoriesNeededBy(Path program) {
+        Path bin = Directories.parent(program);
+        return Stream.concat(Stream.of(bin), PREFIX_DIRECTORIES.stream().map(bin::resolveSibling));
+    }
+
+    /** False for a directory that is visible anyway, and for a directory that contains the user's home. */
+    private static boolean shouldExpose(Path directory) {
+        boolean isVisibleAnyway = SYSTEM_PATHS.stream().anyMatch(directory::startsWith);
+        return !isVisibleAnyway && !CacheRoot.home().startsWith(directory);
     }
 
     private static Path real(Path path) {
@@ -83,7 +98,7 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
         }
     }
 
-    /** The command line that runs a command inside. The command may begin with {@code NAME=VALUE} words. */
+    /** Returns the command line that runs a command in the sandbox. The command may begin with {@code NAME=VALUE}. */
     public List<String> wrap(List<String> command) {
         List<String> line = confines() ? bubblewrapCommand() : new ArrayList<>();
         line.addAll(List.of("env", "-i", "LC_ALL=C"));
@@ -102,7 +117,8 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
         line.addAll(ISOLATION_OPTIONS);
         SYSTEM_PATHS.forEach(path -> line.addAll(List.of("--ro-bind-try", path, path)));
         Path home = real(CacheRoot.home());
-        // A home directory below /usr would be visible through the system's directories, so an empty tmpfs hides it.
+        // A home such as /usr/home/ann would be visible as part of /usr, so cover it with an empty tmpfs. A home with a
+        // shorter path, such as /usr/sbin, stays visible.
         if (home.startsWith("/usr") && home.getNameCount() > 2 && Files.isDirectory(home)) {
             line.addAll(List.of("--tmpfs", home.toString()));
         }
@@ -112,12 +128,16 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
         return line;
     }
 
-    /** Kills a process that was started by {@link #wrap}, and waits until all of it has ended. Its pipes stay open. */
+    /** Kills a process that runs a command line from {@link #wrap}, and waits for its end. Its pipes stay open. */
     public void kill(Process process) {
         if (process.isAlive()) {
             // Kill bubblewrap's child, the confined program, if there is one. Bubblewrap then exits by itself.
-            List<ProcessHandle> inside = confines() ? process.children().toList() : List.of();
-            (inside.isEmpty() ? List.of(process.toHandle()) : inside).forEach(ProcessHandle::destroyForcibly);
+            List<ProcessHandle> confined = confines() ? process.children().toList() : List.of();
+            if (confined.isEmpty()) {
+                process.toHandle().destroyForcibly();
+            } else {
+                confined.forEach(ProcessHandle::destroyForcibly);
+            }
         }
         process.onExit().join();
     }
