@@ -19,12 +19,16 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Lists the candidate calls for an {@code any} line of a litmus test, which stands for an arbitrary call.
- * {@link AnyExpander} makes one concrete program for each candidate.
+ * Lists the calls that may replace an {@code any} line of a litmus test. A litmus test is a short program of system
+ * calls and memory accesses, and its line {@code any} stands for an arbitrary call. {@link AnyExpander} makes one
+ * concrete program for each candidate.
  *
  * <p>A candidate is a <em>form</em> applied to a range of pages. A form is a type of call with interesting arguments,
  * such as {@code mprotect prot=ro}. The ranges are the mapped ranges of every process, and the ranges that the test's
- * own calls use.
+ * own calls use. Addresses and lengths are in pages.
+ *
+ * <p>Only <em>defined</em> calls are candidates: the specification must say what the call does in the current state.
+ * A {@link Memory} holds that state.
  */
 public final class AnyCalls {
     /** The calls that do not act on the pages under test. */
@@ -38,9 +42,9 @@ public final class AnyCalls {
             CallType.GUEST_REFUSAL);
 
     /**
-     * The forms for the types of call that need other than their default arguments, usually because an argument makes
-     * the kernel take a different path. The text lists the forms, separated by semicolons and line ends. Every other
-     * type has one form, with the default arguments.
+     * The types of call that have special forms. Most have several, because an argument makes the kernel take a
+     * different path. In the text, semicolons and line ends separate the forms. A type that is not listed has one form,
+     * with the default arguments.
      */
     private static final Map<CallType, List<Call>> FORMS =
             Stream.of("""
@@ -55,15 +59,17 @@ public final class AnyCalls {
                     sleep wait=3000
                     """.split("[;\n]")).map(Call::parse).collect(Collectors.groupingBy(Call::type));
 
+    /** The test's program as its file has it, before the {@code any} lines are replaced. */
     private final Program programInFile;
-    /** The forms of all calls for this test, with the data, tag and granule that they use. */
+    /** The forms of all types of call, with the data, tag and granule filled in for this test. */
     private final List<Call> forms = new ArrayList<>();
 
     AnyCalls(Program programInFile) {
         this.programInFile = programInFile;
+        // A program has one data file. It uses that file if it maps it (map=), or makes a call on it.
         boolean usesFile =
                 programInFile.uses(Arg.MAP) || programInFile.calls().stream().anyMatch(call -> isOnFile(call.type()));
-        // An access goes to a granule that the test itself uses, and writes values that the test does not.
+        // A candidate accesses a granule (16 bytes with one tag) that the test writes too, but writes other values.
         int granule = RunOutcome.writtenGranules(programInFile)[0];
         int data = unusedValue(programInFile, Arg.DATA);
         int tag = unusedValue(programInFile, Arg.TAG);
@@ -87,9 +93,9 @@ public final class AnyCalls {
     }
 
     /**
-     * Returns how many pages the test's address range needs, so that {@code any} can move the first {@code pages} pages
+     * Returns how many pages of address space a test needs, so that a candidate can move the first {@code pages} pages
      * elsewhere. There must be room for two destinations: an address that is aligned to the folio size, and the address
-     * one page later.
+     * one page later. For example, 5 pages with folios of 4 pages can move to page 8 or 9, which needs 14 pages in all.
      */
     static int pagesWithRoomToMove(int pages, Call setup) {
         int folioSize = folioPages(setup);
@@ -107,7 +113,7 @@ public final class AnyCalls {
         return type == CallType.FILE_SYNC || (type.takes(Arg.OFF) && !type.takes(Arg.VA));
     }
 
-    /** A value that no call of the test uses. If a later read sees this value, the chosen call must have written it. */
+    /** A value that no call of the test uses. If a later read sees this value, the candidate must have written it. */
     private static int unusedValue(Program programInFile, Arg arg) {
         return IntStream.rangeClosed(1, arg.max())
                 .filter(value -> programInFile.calls().stream().noneMatch(call -> call.get(arg) == value))
@@ -116,13 +122,13 @@ public final class AnyCalls {
     }
 
     /**
-     * Returns the candidates whose effect the specification predicts in this state. Other calls may crash a kernel, so
-     * they are left out even in a test with {@code unchecked=yes}.
+     * Returns the candidates that are defined in this state. An undefined call may crash a kernel, so it is left out
+     * even if the test allows undefined calls of its own ({@code unchecked=yes}).
      */
     List<Call> candidatesDefinedIn(Memory memory) {
         Set<Call> calls = new LinkedHashSet<>();
         Set<Range> ranges = candidateRanges(memory);
-        // The number of a process that does not exist yet, as the child of a fork.
+        // If the candidate is a fork, its child gets the number of a process that does not exist yet.
         int unusedProcess = IntStream.range(1, Memory.PROCESSES)
                 .filter(mm -> !memory.isAlive(mm))
                 .findFirst()
@@ -131,9 +137,10 @@ public final class AnyCalls {
             for (Range range : ranges) {
                 Call call = applyTo(range, form).with(Arg.CHILD, unusedProcess);
                 if (call.type().takes(Arg.TO)) {
+                    // The call moves pages, and to= is their destination.
                     destinations(memory, call).forEach(to -> calls.add(call.with(Arg.TO, to)));
                 } else if (isOnFile(call.type())) {
-                    // Aim a call on the file at the offset that the range maps.
+                    // The call takes a file offset. Use the offset at which the range maps the file.
                     calls.add(call.with(
                             Arg.OFF, memory.vma(range.mm(), range.va()).offset()));
                 } else {
@@ -146,7 +153,8 @@ public final class AnyCalls {
 
     /**
      * The ranges to try: each stretch of mapped pages, its first page and its last page, and the range of each of the
-     * test's calls. The range of an {@code observe} is left out, so that observing does not add cases.
+     * test's calls. The call {@code observe} only reports the state of pages. Its range is left out, so that adding an
+     * {@code observe} to a test does not add candidates.
      */
     private Set<Range> candidateRanges(Memory memory) {
         Set<Range> ranges = new LinkedHashSet<>();
@@ -186,8 +194,7 @@ public final class AnyCalls {
     }
 
     /**
-     * Returns a copy of the call for each stretch of mapped pages in each process. Copies whose effect the
-     * specification does not define are left out.
+     * Returns a copy of the call for each stretch of mapped pages in each process. Undefined copies are left out.
      */
     public static List<Call> onAllPages(Memory memory, Call call) {
         return mappedRanges(memory).stream()
@@ -202,7 +209,7 @@ public final class AnyCalls {
 
     /**
      * Up to two destinations for a call that moves pages: the lowest address that keeps the pages' alignment within a
-     * folio, and the lowest address that changes it. An mremap goes only to a hole.
+     * folio, and the lowest address that changes it.
      */
     private static Collection<Integer> destinations(Memory memory, Call call) {
         // The first destination that keeps the alignment (key true), and the first that changes it (key false).
@@ -218,8 +225,8 @@ public final class AnyCalls {
     }
 
     /**
-     * Whether the call may move its pages to {@code to}. An mremap needs a hole there, and any other call must be
-     * defined.
+     * Whether the call may move its pages to {@code to}. For an mremap, the destination must be unmapped. Any other
+     * call must be defined with that destination.
      */
     private static boolean canMove(Memory memory, Call call, int to) {
         if (call.type() != CallType.MREMAP) {

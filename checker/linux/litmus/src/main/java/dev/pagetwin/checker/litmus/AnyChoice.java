@@ -13,16 +13,18 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The calls that replace the {@code any} lines of a litmus test in one case.
+ * Records which calls replace the {@code any} lines of a litmus test. A litmus test is a file with a short list of
+ * system calls, and its line {@code any N} stands for up to N arbitrary calls. Each choice of these calls gives one
+ * concrete program.
  *
- * <p>The replacement shifts the later calls. So a call has two indexes: one in the test's file, and one in the case's
+ * <p>The replacement shifts the later calls. So a call has two indexes, both from 0: one in the file, and one in the
  * program. For example, if two calls are chosen for the file {@code mmap; any 2; read}, then {@code read} has the index
  * 2 in the file and 3 in the program.
  *
  * @param chosenCalls the chosen calls, in order
- * @param programIndexes for each call of the file, its index in the program. That is {@link Program#NO_CALL} for an
- *     {@code any} line, and for a call that is dropped because it is not defined after the chosen ones. Empty for a
- *     test without {@code any}
+ * @param programIndexes for each call of the file, its index in the program: {@code [0, NO_CALL, 3]} in the example. An
+ *     {@code any} line has {@link Program#NO_CALL}. So does a call that was dropped because the chosen calls made it
+ *     impossible, such as a read after an exit. The list is empty for a test without {@code any}
  */
 public record AnyChoice(List<Call> chosenCalls, List<Integer> programIndexes) {
     /** The choice of a test without {@code any}. */
@@ -36,29 +38,36 @@ public record AnyChoice(List<Call> chosenCalls, List<Integer> programIndexes) {
         return !programIndexes.isEmpty();
     }
 
-    /** The index in the program of a call of the file, or {@link Program#NO_CALL}. */
-    int indexInProgram(int call) {
-        return !hasAnyLine() || call == Program.NO_CALL ? call : programIndexes.get(call);
+    /** Converts a call's index in the file to its index in the program, or to {@link Program#NO_CALL}. */
+    int indexInProgram(int fileIndex) {
+        if (!hasAnyLine() || fileIndex == Program.NO_CALL) {
+            return fileIndex;
+        }
+        return programIndexes.get(fileIndex);
     }
 
-    /** The index in the file of a call of the program. */
+    /** Converts a call's index in the program to its index in the file. */
     int indexInFile(int programIndex) {
         return hasAnyLine() ? programIndexes.indexOf(programIndex) : programIndex;
     }
 
-    /** Turns the facts of the program's calls into those of the file's, so that all choices can share a table. */
+    /**
+     * Renumbers the calls of an outcome as in the file, so that the outcomes of all choices can be shown in one table.
+     * An outcome lists the facts that each call of a run has reported, such as its result. The facts of the chosen
+     * calls are dropped.
+     */
     public RunOutcome renumberedAsInFile(RunOutcome ofProgram) {
         if (!hasAnyLine() || ofProgram.factsByCall().isEmpty()) {
             return ofProgram;
         }
-        List<Map<String, List<String>>> written = new ArrayList<>();
+        List<Map<String, List<String>>> factsByFileIndex = new ArrayList<>();
         for (int programIndex : programIndexes) {
-            written.add(
+            factsByFileIndex.add(
                     programIndex == Program.NO_CALL
                             ? Map.of()
                             : ofProgram.factsByCall().get(programIndex));
         }
-        return new RunOutcome(written);
+        return new RunOutcome(factsByFileIndex);
     }
 
     /** A call as a user writes it, without the arguments that have their defaults. */
@@ -70,8 +79,9 @@ public record AnyChoice(List<Call> chosenCalls, List<Integer> programIndexes) {
     }
 
     /**
-     * Describes choices for a message. It lists each choice of a single call, and then the first few longer sequences
-     * that contain none of those calls.
+     * Describes choices for a message, such as {@code any: fork, mlock then munmap, and 3 more sequences}. All choices
+     * of at most one call are listed. Of the longer sequences only the first few are listed, and the rest are counted.
+     * A sequence is never listed if one of its calls is already listed alone.
      */
     static String describe(List<AnyChoice> choices) {
         Set<Call> singleCalls = new HashSet<>();

@@ -18,16 +18,19 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Expands the {@code any} lines of a litmus test for {@link LitmusParser}. A line {@code any N} stands for every
- * sequence of up to N calls from {@link AnyCalls}, and each sequence gives a case of its own: one concrete program of
- * the test.
+ * Expands the {@code any} lines of a litmus test for {@link LitmusParser}. A litmus test is a file with a short list of
+ * system calls. Its line {@code any N} stands for every sequence of up to N calls from {@link AnyCalls}. Each sequence
+ * gives one concrete program, which is called a <em>case</em> of the test.
+ *
+ * <p>A call is <em>defined</em> in a state if the specification says what it does there. Lines are counted from 0, and
+ * only lines with a call or with {@code any} count.
  *
  * <p>The expansion is a depth-first search over the lines of the file:
  *
  * <ol>
- *   <li>{@link #appendLinesFromFile} appends the file's calls up to the next {@code any} line. A call is dropped if,
- *       after the earlier choices, the specification no longer defines its effect.
- *   <li>{@link #branchAtAnyLine} branches there: it goes on without a call, and with each candidate.
+ *   <li>{@link #appendLinesFromFile} appends the file's calls up to the next {@code any} line. It drops a call that the
+ *       earlier choices have made undefined, such as a read after an exit.
+ *   <li>{@link #branchAtAnyLine} branches at that line: it goes on once without a call, and once with each candidate.
  *   <li>{@link #addCase} turns a complete program into a case.
  * </ol>
  */
@@ -37,7 +40,7 @@ final class AnyExpander {
 
     private static final int MAX_CASES = 1_000_000;
 
-    /** A line {@code any N}. */
+    /** A line {@code any N}. {@code word} has the line's text and position, and {@code maxCalls} is N. */
     record AnyLine(LitmusWord word, int maxCalls) {}
 
     /**
@@ -46,7 +49,8 @@ final class AnyExpander {
      * @param memory the predicted state after the calls
      * @param calls all calls so far
      * @param chosen the calls among them that {@code any} has added
-     * @param lineStarts for each line of the file so far, the index in {@code calls} at which that line's calls begin
+     * @param lineStarts for each line of the file so far, the index in {@code calls} at which that line's calls begin.
+     *     For {@code mmap; any 2; read} with two chosen calls, that is {@code [0, 1, 3]}
      */
     private record Prefix(Memory memory, List<Call> calls, List<Call> chosen, List<Integer> lineStarts) {
         static Prefix empty(Call setup) {
@@ -68,13 +72,13 @@ final class AnyExpander {
                     : new Prefix(after, append(calls, call), isChosen ? append(chosen, call) : chosen, lineStarts);
         }
 
-        /** The number of calls that the lines from {@code first} to {@code last} have become. */
+        /** How many calls the lines from {@code first} to {@code last}, inclusive, have produced. */
         int countCallsOfLines(int first, int last) {
             return lineStarts.get(last + 1) - lineStarts.get(first);
         }
     }
 
-    /** The case as the file has it, with a {@link #PLACEHOLDER} for each {@code any} line. */
+    /** The case before its expansion, with a {@link #PLACEHOLDER} for each {@code any} line. */
     private final Litmus.Case caseInFile;
 
     private final Map<Integer, AnyLine> anyLines;
@@ -92,10 +96,10 @@ final class AnyExpander {
     }
 
     /**
-     * Expands each case of the file into its cases with chosen calls. The result is sorted by the number of chosen
-     * calls.
+     * Expands the {@code any} lines in each of the given cases. The result is sorted by the number of chosen calls.
      *
-     * @param anyLines the {@code any} lines, by their index among the lines that have a call
+     * @param casesInFile the cases before the expansion: one for each combination of values of the test's variables
+     * @param anyLines the {@code any} lines, by their line index
      * @throws BadInput if there are too many choices
      */
     static List<Litmus.Case> expand(List<Litmus.Case> casesInFile, Map<Integer, AnyLine> anyLines) {
@@ -116,9 +120,9 @@ final class AnyExpander {
     /** Continues a prefix at the next line of the file, and adds every case that results. */
     private void appendLinesFromFile(Prefix earlier) {
         Prefix prefix = earlier;
-        for (int line = earlier.lineStarts.size();
-                line < caseInFile.program().calls().size();
-                line++) {
+        int firstLine = earlier.lineStarts.size();
+        int lineCount = caseInFile.program().calls().size();
+        for (int line = firstLine; line < lineCount; line++) {
             prefix = prefix.atNextLine();
             AnyLine anyLine = anyLines.get(line);
             if (anyLine != null) {
@@ -126,8 +130,8 @@ final class AnyExpander {
                 return;
             }
             Call call = caseInFile.program().calls().get(line);
-            // Recompute the error that this call is expected to return, because the chosen calls have changed the
-            // state.
+            // A call carries the error that it must return, if any. The chosen calls have changed the state, so
+            // compute that error again. A test with unchecked=yes does not check results.
             Call withError = prefix.memory.isUnchecked() ? call : Errors.withDocumentedError(prefix.memory, call);
             Prefix longer = prefix.thenIfDefined(withError, /* isChosen= */ false);
             // A call of the file that is no longer defined is dropped.
@@ -165,9 +169,11 @@ final class AnyExpander {
     }
 
     /**
-     * Adds a complete program as a case. In the file, {@code race=N} means that the next N lines run in a second
-     * thread. These lines may have become more or fewer than N calls, so N is recomputed. No case results if a race has
-     * lost a thread, or has calls that cannot race.
+     * Adds a complete program as a case.
+     *
+     * <p>A call with {@code race=N} races with the next N lines of the file, which run in a second thread. These lines
+     * may have produced more or fewer than N calls, so N is recomputed. No case is added if either thread is left
+     * without a call, or if the calls cannot race.
      */
     private void addCase(Prefix complete) {
         List<Call> calls = new ArrayList<>(complete.calls);
@@ -180,8 +186,8 @@ final class AnyExpander {
             int racingLines = caseInFile.program().calls().get(line).get(Arg.RACE);
             if (racingLines > 0) {
                 int racingCalls = complete.countCallsOfLines(line + 1, line + racingLines);
-                boolean hasLostThread = !isKept || racingCalls == 0;
-                if (hasLostThread || racingCalls > Arg.RACE.max()) {
+                boolean hasEmptyThread = !isKept || racingCalls == 0;
+                if (hasEmptyThread || racingCalls > Arg.RACE.max()) {
                     return;
                 }
                 calls.set(programIndex, calls.get(programIndex).with(Arg.RACE, racingCalls));
@@ -191,28 +197,35 @@ final class AnyExpander {
         // moved the pages.
         calls.addAll(AnyCalls.onAllPages(complete.memory, Call.of(CallType.READ)));
         Program program = new Program(caseInFile.program().setup(), calls);
-        // A program without a race is always added. A program with a race is left out if the specification cannot
-        // predict the race. It would have to run unchecked, which the user has not asked for.
-        if (!program.uses(Arg.RACE) || isNoLessCheckedThanFile(program)) {
+        // Each call is defined by itself, but a race between the calls may still be undefined.
+        if (!program.uses(Arg.RACE) || mayRunRaces(program)) {
             cases.add(caseOf(program, new AnyChoice(complete.chosen, List.copyOf(programIndexes))));
         }
     }
 
-    /** Whether the program can run, and needs {@code unchecked=yes} only if the program in the file does too. */
-    private boolean isNoLessCheckedThanFile(Program program) {
+    /**
+     * Whether a program with races may become a case. If a race is undefined, the program can run only with
+     * {@code unchecked=yes}, which turns the checks of results off. That is accepted only if the program in the file
+     * already has undefined calls.
+     */
+    private boolean mayRunRaces(Program program) {
+        // The program itself if all of it is defined, else a copy with unchecked=yes. Null if it cannot run at all.
         Program runnableForm = Variant.runnableFormOrNull(program);
         if (runnableForm == null) {
             return false;
         }
-        boolean needsUnchecked = !runnableForm.equals(program);
-        return !needsUnchecked || fileHasUndefinedCalls();
+        boolean isDefined = runnableForm.equals(program);
+        return isDefined || fileHasUndefinedCalls();
     }
 
     private boolean fileHasUndefinedCalls() {
         return !caseInFile.program().withoutUndefinedCalls().equals(caseInFile.program());
     }
 
-    /** The case for an expanded program. Every index of a call in the file becomes its index in the program. */
+    /**
+     * Builds the case for an expanded program. A case refers to some of its calls by index. The chosen calls have
+     * shifted these calls, so the indexes are converted.
+     */
     private Litmus.Case caseOf(Program program, AnyChoice choice) {
         return new Litmus.Case(
                 caseInFile.valueByVariable(),

@@ -14,13 +14,19 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A cost or a counter of one call in a litmus test, such as its page faults or the change in a vmstat counter. These
- * vary a lot between runs, and would split the rows of the outcome table. So a measure is part of an outcome only if
- * the test names it. Each constant has a regular expression for the names that it covers.
+ * The costs and counters that can be measured for one call of a litmus test (a short program of system calls). Examples
+ * are the call's page faults, or the change in a vmstat counter. Each constant has a regular expression for the names
+ * by which a test asks for that measure.
+ *
+ * <p>A run of a test has an <em>outcome</em>: the values that its calls have reported. Runs with equal outcomes share a
+ * row in the printed table. Measures vary a lot between runs, and would cause many rows. So an outcome includes a
+ * measure only if the test asks for it.
  */
 public enum CallMeasure {
     FAULTS("faults"),
+    /** The pages that the call has copied on write. */
     COPIES("copies"),
+    /** TLB invalidation instructions. */
     TLBI("tlbi"),
     LOCAL_TLBI("tlbi\\.local"),
     BROADCAST_TLBI("tlbi\\.broadcast"),
@@ -34,15 +40,15 @@ public enum CallMeasure {
             "faults, copies, tlbi, tlbi.local, tlbi.broadcast, instructions, vmstat.NAME, smaps.NAME, hugepages-SIZE.NAME";
 
     /**
-     * The calls that have the measure {@code faults}. They are the process's own loads and stores, whose faults are CPU
-     * aborts.
+     * The calls for which {@code faults} can be measured. That measure counts the page faults that the CPU raises, so
+     * it applies only to the process's own loads and stores.
      */
     private static final Set<CallType> CPU_ACCESSES =
             EnumSet.of(CallType.READ, CallType.LOAD, CallType.LDG, CallType.CHECKED_LOAD, CallType.STORE, CallType.STG);
 
     /**
-     * The calls that have the measure {@code copies}. If one of them changes a page's PFN, the only possible cause is
-     * copy-on-write.
+     * The calls for which {@code copies} can be measured. That measure counts the pages whose PFN has changed. In these
+     * calls, only copy-on-write can change a PFN.
      */
     private static final Set<CallType> BREAKING_COW = EnumSet.of(
             CallType.STORE,
@@ -77,29 +83,33 @@ public enum CallMeasure {
     /**
      * Throws {@link BadInput} unless this measure can be taken of a call.
      *
-     * @param word the word of the test that names the measure
+     * @param word the word of the test that names the measure. Its {@code rejectUnless(condition, text)} throws the
+     *     error "found WORD, expected TEXT"
      * @param index the call's index in the program
      */
     void requireMeasurable(LitmusWord word, Program program, int index) {
         // The call must not be part of a race. A call with race=N races with the N calls after it.
         for (int first = 0; first <= index; first++) {
             int racingCalls = program.calls().get(first).get(Arg.RACE);
+            boolean isInThisRace = racingCalls != 0 && index <= first + racingCalls;
             word.rejectUnless(
-                    racingCalls == 0 || first + racingCalls < index,
-                    "a call outside the race, whose calls share their costs and counters");
+                    !isInThisRace, "a call outside the race, whose calls share their costs and counters");
         }
         CallType type = program.calls().get(index).type();
-        word.rejectUnless(
-                this != FAULTS || CPU_ACCESSES.contains(type),
-                "a load or store of the process; vmstat.pgfault counts the faults of " + type.text());
-        word.rejectUnless(
-                this != COPIES || BREAKING_COW.contains(type), "a call that can copy on write, such as store");
-        word.rejectUnless(this != SMAPS || type != CallType.EXIT, "a call after which the process exists");
+        if (this == FAULTS) {
+            word.rejectUnless(
+                    CPU_ACCESSES.contains(type),
+                    "a load or store of the process; vmstat.pgfault counts the faults of " + type.text());
+        } else if (this == COPIES) {
+            word.rejectUnless(BREAKING_COW.contains(type), "a call that can copy on write, such as store");
+        } else if (this == SMAPS) {
+            word.rejectUnless(type != CallType.EXIT, "a call after which the process exists");
+        }
     }
 
     /**
-     * Returns an outcome without its measures. Any patch may change costs and counters, so they do not count as
-     * behaviour.
+     * Returns an outcome without its measures. Use this to compare the behaviour of two kernels: a patch is always
+     * allowed to change costs and counters.
      */
     static RunOutcome removeFrom(RunOutcome outcome) {
         List<Map<String, List<String>>> calls = new ArrayList<>();

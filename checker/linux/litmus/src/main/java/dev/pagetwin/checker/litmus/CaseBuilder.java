@@ -19,19 +19,20 @@ import java.util.StringJoiner;
 import java.util.stream.IntStream;
 
 /**
- * Builds one case of a litmus test: the program for one value of each variable. {@link LitmusParser} uses one builder
- * for each combination of values.
+ * Builds one case of a litmus test. A litmus test is a file with a short list of system calls, which may use variables.
+ * A case is the concrete program for one value of each variable. {@link LitmusParser} uses one builder for each
+ * combination of values.
  *
  * <ol>
- *   <li>{@link CallLineParser} parses the {@code setup} line and each call.
- *   <li>The calls are followed in sequence, to check that the specification can predict the effect of each. A
- *       {@link Memory} holds the predicted state between two calls.
- *   <li>The races are checked, to see that they can run on a real kernel. A call with {@code race=N} races with the
+ *   <li>{@link CallLineParser} parses each call, and the {@code setup} line, which has the kernel's settings.
+ *   <li>{@link #checkInSequence} checks that each call is <em>defined</em>: the specification must be able to predict
+ *       its effect. A {@link Memory} holds the predicted state between two calls.
+ *   <li>{@link #checkRaces} checks that the races can run on a real kernel. A call with {@code race=N} races with the
  *       next N calls, which run in a second thread.
  * </ol>
  *
- * <p>An {@code any} line stands for arbitrary calls that are chosen later, and here has a placeholder call. A mistake
- * is reported as {@link BadInput}, with its line and column.
+ * <p>A line {@code any} stands for arbitrary calls that are chosen later. Until then, it is a placeholder call that
+ * does nothing. A mistake is reported as {@link BadInput}, with its line and column.
  */
 final class CaseBuilder {
     private final List<LitmusWord> setupLine;
@@ -60,10 +61,12 @@ final class CaseBuilder {
         this.valueByVariable = valueByVariable;
     }
 
-    /** Builds the case. Throws {@link BadInput} at the first mistake, with the values of the variables. */
+    /** Builds the case. Throws {@link BadInput} at the first mistake, and adds the variables' values to its message. */
     Litmus.Case build() {
         try {
             Program program = parseAndCheckProgram();
+            // A test "sweeps" fail-nth=* by failing each allocation of the call in turn, and delay=* by preempting the
+            // call at each point in turn.
             int sweptFailureCall = indexOfSweptCall(Arg.FAIL_NTH);
             int sweptDelayCall = indexOfSweptCall(Arg.DELAY);
             return new Litmus.Case(valueByVariable, program, sweptFailureCall, sweptDelayCall, NamedFacts.NONE);
@@ -99,7 +102,7 @@ final class CaseBuilder {
         return program;
     }
 
-    /** The size of the address range if the setup does not give one. */
+    /** How many pages of address space the test gets if its setup line has no {@code pages=}. */
     private int defaultPages(Call setup, List<Call> calls) {
         int pages = calls.stream().mapToInt(Call::pagesNeeded).max().orElse(1);
         if (!anyLineIndexes.isEmpty()) {
@@ -123,10 +126,12 @@ final class CaseBuilder {
         for (int i = 0; i < calls.size(); i++) {
             Call call = calls.get(i);
             if (anyLineIndexes.contains(i)) {
+                // The placeholder must run in a process that has not exited.
                 call = call.with(Arg.MM, firstLiveProcess(memory, i));
             }
             checkArguments(call, i, memory);
-            // Predict the error of a call that must fail, unless the test names the error or results are unchecked.
+            // Predict the error of a call that must fail. Skip that if the test names the error itself, or has turned
+            // the checks of results off with unchecked=yes.
             boolean needsExpectedError = !memory.isUnchecked() && !call.has(Arg.ERROR);
             Call withError = needsExpectedError ? Errors.withDocumentedError(memory, call) : call;
             // The predicted state after the call, or null if the call is undefined. race=0 makes the call run alone.
@@ -141,9 +146,7 @@ final class CaseBuilder {
         return new Program(setup, checked);
     }
 
-    /**
-     * The process in which the placeholder of an {@code any} line runs. It is the first process that has not exited.
-     */
+    /** The first process that has not exited. {@code index} is the line of the {@code any}, for the error message. */
     private int firstLiveProcess(Memory memory, int index) {
         return IntStream.range(0, Memory.PROCESSES)
                 .filter(memory::isAlive)
@@ -157,15 +160,18 @@ final class CaseBuilder {
         line.rejectUnless(call.type() != CallType.SETUP, "a call such as mmap");
         line.rejectUnless(memory.isAlive(call.mm()), "a process that exists; fork child=B creates B");
         line.rejectUnless(call.get(Arg.SHRINK) < call.len(), "shrink= below len=");
-        line.rejectUnless(
-                !call.has(Arg.MOVE) || !call.is(Arg.VIA, "migrate_pages"),
-                "via=move_pages or via=mbind, since migrate_pages() takes no flags");
+        if (call.has(Arg.MOVE)) {
+            line.rejectUnless(
+                    !call.is(Arg.VIA, "migrate_pages"),
+                    "via=move_pages or via=mbind, since migrate_pages() takes no flags");
+        }
         line.rejectUnless(call.pagesNeeded() <= memory.pages(), "pages within the setup's pages=" + memory.pages());
         line.rejectUnless(
                 call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES,
                 "granules below " + Content.GRANULES);
-        line.rejectUnless(
-                !call.has(Arg.DELAY) || call.has(Arg.RACE) || call.has(Arg.KILL), "race= or kill=yes with a delay");
+        if (call.has(Arg.DELAY)) {
+            line.rejectUnless(call.has(Arg.RACE) || call.has(Arg.KILL), "race= or kill=yes with a delay");
+        }
         line.rejectUnless(
                 index + call.get(Arg.RACE) < callLines.size(),
                 Phrases.count(call.get(Arg.RACE), "more call") + " for the second thread");
@@ -184,13 +190,17 @@ final class CaseBuilder {
                 if (step.isRace() && call.type() == CallType.OBSERVE) {
                     throw line.mistake("observe must come before or after the race");
                 }
-                line.rejectUnless(!call.has(Arg.RESUME) || inSecondThread, "resume= on a call of the second thread");
-                line.rejectUnless(
-                        !call.has(Arg.RESUME_FLUSH)
-                                || (inSecondThread && program.setup().has(Arg.CPUS)),
-                        "resume-flush= on a call of the second thread, after setup cpus=2");
+                // resume= and resume-flush= say at which point of this call the first thread goes on.
+                if (call.has(Arg.RESUME)) {
+                    line.rejectUnless(inSecondThread, "resume= on a call of the second thread");
+                }
+                if (call.has(Arg.RESUME_FLUSH)) {
+                    line.rejectUnless(
+                            inSecondThread && program.setup().has(Arg.CPUS),
+                            "resume-flush= on a call of the second thread, after setup cpus=2");
+                }
             }
-            // Check the program up to the end of this step.
+            // The calls cannot race if a kernel cannot run the program up to the end of this step.
             boolean cannotRace = step.isRace() && Variant.runnableFormOrNull(program.firstCalls(end)) == null;
             if (cannotRace) {
                 throw lineOf(first)

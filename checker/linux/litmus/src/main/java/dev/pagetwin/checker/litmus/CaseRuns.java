@@ -8,17 +8,20 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Counts the runs of one case of a litmus test on one kernel or design, by their outcome ({@link RunOutcome}). It also
- * counts the runs that have failed a check, and so have no outcome.
+ * Counts how often each outcome has occurred in the runs of one case of a litmus test. A case is one concrete program
+ * of system calls, and an outcome ({@link RunOutcome}) is what these calls have reported in one run.
+ *
+ * <p>The runs are all on one real kernel, or all on pagetwin's model. A run that fails a check, for example by losing a
+ * tag, has no outcome. Such runs are counted separately.
  */
 public final class CaseRuns {
     /**
-     * The runs that have one outcome.
+     * The runs that share an outcome.
      *
      * @param variant how the first of these runs was made, for example with which delay
      * @param program the program of the first of these runs
-     * @param release empty, unless the model has the outcome only when it follows one Linux release. Then it is that
-     *     release, such as {@code 6.12}
+     * @param release usually empty. The model can imitate several Linux releases. If it has the outcome for only one of
+     *     them, this is that release, such as {@code 6.12}
      */
     public record Tally(Variant variant, Program program, long count, String release) {
         private Tally plus(Tally later) {
@@ -26,7 +29,7 @@ public final class CaseRuns {
             return new Tally(variant, program, count + later.count, release.equals(later.release) ? release : "");
         }
 
-        /** The value of {@code delay=*} in the first run. */
+        /** For a test that tries each delay of a race in turn ({@code delay=*}): the delay of the first run. */
         public int delay() {
             return program.calls().get(variant.sweptDelayCall()).get(Arg.DELAY);
         }
@@ -35,12 +38,13 @@ public final class CaseRuns {
     private final Map<RunOutcome, Tally> tallies = new LinkedHashMap<>();
 
     private long failedRuns;
+    /** Why the latest failed runs have failed. Empty if no run has failed, or if the reason is withheld. */
     private String failureReason = "";
+
     private boolean incomplete;
 
-    /** Adds {@code count} runs that have one outcome. {@code program} is the program of the first run. */
+    /** Adds {@code count} runs that share an outcome. {@code variant} and {@code program} describe the first run. */
     public void add(Variant variant, Program program, RunOutcome outcome, long count) {
-
         add(outcome, new Tally(variant, program, count, /* release= */ ""));
     }
 
@@ -49,14 +53,15 @@ public final class CaseRuns {
     }
 
     /**
-     * The only release on which the model has an outcome. Empty if all releases have the outcome, or if no run had it.
+     * The only Linux release for which the model has this outcome. Empty if the outcome is not specific to a release,
+     * or if no run had it.
      */
     String onlyReleaseWith(RunOutcome outcome) {
         Tally tally = tallies.get(outcome);
         return tally == null ? "" : tally.release;
     }
 
-    /** The outcomes that a release can have. */
+    /** The outcomes for a Linux release: those that are specific to it, and those that are specific to no release. */
     List<RunOutcome> outcomesOn(String release) {
         return outcomes().stream()
                 .filter(outcome -> onlyReleaseWith(outcome).isEmpty()
@@ -67,7 +72,8 @@ public final class CaseRuns {
     /**
      * Adds runs that have failed a check.
      *
-     * @param reason shown in the table. It is empty for a kernel, since a kernel's failure may be a security bug
+     * @param reason printed in the table of outcomes. For a real kernel it is withheld (empty), because the failure may
+     *     be a security bug
      */
     public void addFailures(String reason, long count) {
         failureReason = reason;
@@ -94,7 +100,7 @@ public final class CaseRuns {
         return narrowed;
     }
 
-    /** Notes that a run was left out, or has no outcome. */
+    /** Notes that the counts are incomplete, because a run was left out or has produced no outcome. */
     public void markIncomplete() {
         incomplete = true;
     }
@@ -107,7 +113,7 @@ public final class CaseRuns {
         return tallies;
     }
 
-    /** The outcomes, in the order in which they first showed. */
+    /** The outcomes, in the order of their first occurrence. */
     public List<RunOutcome> outcomes() {
         return List.copyOf(tallies.keySet());
     }
@@ -117,7 +123,7 @@ public final class CaseRuns {
         return tallies.keySet().stream().map(CallMeasure::removeFrom).distinct().toList();
     }
 
-    /** Whether a run had this outcome, apart from its measures. */
+    /** Whether a run had this outcome, if costs and counters are ignored. */
     public boolean hasIgnoringMeasures(RunOutcome outcome) {
         return tallies.containsKey(outcome) || outcomesWithoutMeasures().contains(CallMeasure.removeFrom(outcome));
     }

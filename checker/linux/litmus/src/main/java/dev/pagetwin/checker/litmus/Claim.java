@@ -13,17 +13,20 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An assertion about the outcomes of a litmus test, such as {@code require n=1 5:tag=3 5:!cont}. That line says: in the
- * cases where the variable {@code n} is 1, call 5 must show the tag 3 and no contiguous bit. {@link ClaimCheck} checks
- * a claim against all cases of a test.
+ * An assertion in a litmus test, which is a file with a short list of system calls. {@link ClaimCheck} checks it.
  *
- * <p>In the example, {@code require} is the {@link Kind}, {@code n=1} selects the cases, and the other two words are
- * {@link Term}s. Each term compares one {@link Fact}, such as {@code 5:tag}, with values.
+ * <p>A test has one <em>case</em>, a concrete program, for each combination of values of its variables. A run of a case
+ * has an <em>outcome</em>: the <em>facts</em> that its calls have reported, such as a result or a tag. A call that
+ * covers several pages reports a value for each page.
+ *
+ * <p>For example, {@code require n=1 5:tag=3 5:!cont} says: in the cases where the variable {@code n} is 1, call 5 must
+ * report the tag 3 and no contiguous bit. Here {@code require} is the {@link Kind}, {@code n=1} selects the cases, and
+ * the other two words are {@link Term}s. Each term compares one {@link Fact}, such as {@code 5:tag}, with values.
  *
  * @param line the claim's line in the file, from 1
  * @param text the line as it was written
  * @param selectedValues for each variable that the claim names, the values to which the claim applies
- * @param terms an outcome matches the claim if it matches all of the terms
+ * @param terms the conditions. An outcome <em>matches</em> the claim if it meets all of them
  */
 public record Claim(int line, String text, Kind kind, Map<String, List<String>> selectedValues, List<Term> terms) {
     /** What must be true of the outcomes of each case. */
@@ -33,8 +36,8 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         /** Every outcome matches, on every page. */
         REQUIRE,
         /**
-         * Like {@link #REQUIRE}, but it states the situation that the test wants to reach. A case that breaks it has
-         * not reached that situation, and is inconclusive instead of failed.
+         * A precondition of the test. It is checked like {@link #REQUIRE}, but a case that breaks it is inconclusive
+         * instead of failed.
          */
         ASSUME,
         /** Some outcome matches, on some page. */
@@ -51,7 +54,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         }
     }
 
-    /** How a fact compares with a value. Only numbers are less or greater than others. */
+    /** The operator of a term. If either side is not a number, only {@link #EQUAL} can hold. */
     public enum Relation {
         EQUAL("="),
         LESS("<"),
@@ -91,8 +94,8 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
      * One comparison of a fact, such as {@code 5:tag=1,2}. The term holds if the comparison is true for at least one of
      * the values. A {@code negated} term holds if it is true for none of them.
      *
-     * @param valuesByVariables the values to compare with. They may depend on variables, so they are keyed by each
-     *     case's assignment of the variables
+     * @param valuesByVariables the values to compare with, for each case. The key is the case's values of the
+     *     variables. For {@code 5:tag=$n}, the key {@code {n=1}} maps to {@code [1]}
      * @param comparedFact a fact to compare with in place of the values, as in {@code 5:tag=3:tag}; or null
      */
     public record Term(
@@ -124,19 +127,22 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         return terms.stream().flatMap(term -> term.facts().stream()).toList();
     }
 
-    /** Whether no fact of the claim is unknown in these outcomes. */
+    /**
+     * Whether these outcomes have a known value for every fact of the claim. A kernel or the model may not know one.
+     */
     boolean isKnownIn(Collection<RunOutcome> outcomes) {
         return facts().stream().noneMatch(fact -> fact.isUnknownIn(outcomes));
     }
 
     /**
-     * Whether the claim applies to a case: the case has the selected values, and makes each call that the claim names.
-     * A case may lack a call, because a call that was chosen for an {@code any} line has made it impossible.
+     * Whether the claim applies to a case. The case must have the selected values, and must make each call that the
+     * claim names. A call can be missing in a test with an {@code any} line, which stands for an arbitrary call: if
+     * that call is an exit, for example, the process's later calls are dropped.
      */
     public boolean appliesTo(Litmus.Case testCase) {
+        IntPredicate makesCall = call -> testCase.anyChoice().indexInProgram(call) != Program.NO_CALL;
         return testCase.hasValuesAmong(selectedValues)
-                && facts().stream()
-                        .allMatch(fact -> testCase.anyChoice().indexInProgram(fact.call()) != Program.NO_CALL);
+                && facts().stream().allMatch(fact -> makesCall.test(fact.call()));
     }
 
     /** Whether the claim holds for a case that has these outcomes. */
@@ -156,11 +162,12 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     }
 
     /**
-     * Whether the terms about one call all match on the same page. For {@code require} and {@code assume} that must be
-     * true of every page. For the other kinds, one page is enough.
+     * Evaluates the terms about one call, page by page. A page matches if all terms hold for it. For {@code require}
+     * and {@code assume}, every page must match. For the other kinds, one page is enough.
      */
     private boolean matchOnSamePage(List<Term> callTerms, Litmus.Case testCase, RunOutcome outcome) {
-        // A fact has one value for each page, or a single value if all are equal. So take the longest list.
+        // Count the pages. A fact has a value for each page, but only one value if all are equal. So the longest list
+        // of values gives the count.
         int pages = 0;
         for (Term term : callTerms) {
             for (Fact fact : term.facts()) {

@@ -9,14 +9,19 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks the {@link Claim}s of a litmus test against a table of outcomes, and words the result for each claim that is
- * not met. The outcomes come from the tested kernel or design and, if a patch is tested, from the unpatched base.
+ * Checks the assertions ({@link Claim}s) of a litmus test, and explains each claim that is not met.
+ *
+ * <p>A litmus test is a short program of system calls. It has one or more <em>cases</em>, which are concrete versions
+ * of the program. Each run of a case has an <em>outcome</em>, made of <em>facts</em> such as a call's result. A {@link
+ * Column} holds the runs on one kernel, or on pagetwin's model. If a patch is tested, a second column holds the runs on
+ * the <em>base</em>, the kernel without the patch.
  *
  * <ol>
  *   <li>{@link ClaimOnColumn} finds the cases that break the claim.
  *   <li>If there are such cases, the claim does not hold. A case that breaks it on the base too is not blamed on the
  *       patch.
- *   <li>If there are none, the claim holds, unless one of its facts is unknown or some runs are missing.
+ *   <li>If there are none, the claim holds. But it cannot be judged if one of its facts is unknown, or runs are
+ *       missing.
  * </ol>
  */
 public final class ClaimCheck {
@@ -38,8 +43,8 @@ public final class ClaimCheck {
     /**
      * Returns the claims of a table's test that do not hold, or cannot be judged.
      *
-     * @param namesCases false for a test with a possible security bug, since a list of the other cases would reveal
-     *     which case has the bug
+     * @param namesCases whether the messages say which cases break a claim. Pass false if a case may have hit a
+     *     security bug. That case would be missing from the messages, which would give it away
      */
     public static List<UnmetClaim> unmetIn(OutcomeTable<?> table, boolean namesCases) {
         List<UnmetClaim> unmet = new ArrayList<>();
@@ -52,7 +57,10 @@ public final class ClaimCheck {
         return unmet;
     }
 
-    /** For each {@code exists} claim that holds, a sentence that describes the shortest run that satisfies it. */
+    /**
+     * Describes a <em>witness</em> for each {@code exists} claim that holds. Such a claim demands that some run matches
+     * it, and a witness is such a run. The shortest witness is described.
+     */
     public static List<String> witnessesIn(OutcomeTable<?> table) {
         List<String> statements = new ArrayList<>();
         for (Claim claim : table.test().claims()) {
@@ -76,6 +84,7 @@ public final class ClaimCheck {
         if (!broken.isEmpty()) {
             return base == null ? judgeWithoutBase(broken) : judgeAgainstBase(broken, base);
         }
+        // The "unsettled" cases are all that the claim applies to, except those for which a witness has been found.
         for (Fact fact : claim.facts()) {
             List<Litmus.Case> unknown = onTested.unsettledCases().stream()
                     .filter(testCase -> fact.isUnknownIn(tested.runsOf(testCase).outcomes()))
@@ -90,11 +99,13 @@ public final class ClaimCheck {
         return null;
     }
 
-    /** Explains why a fact is unknown in some cases. A limit of the model is a known difference from Linux. */
+    /** Explains why a fact is unknown in some cases. */
     private UnmetClaim explainUnknownFact(Fact fact, List<Litmus.Case> cases) {
         if (!tested.isModel()) {
             return cannotBeJudged(Cause.FACT_UNKNOWN, "cannot be judged: the kernel reports no " + fact.name());
         }
+        // A limit is a known difference between the model and Linux. The model does not report the facts that it
+        // affects.
         List<String> limits = tested.modelLimitsHiding(fact.name(), cases);
         if (!limits.isEmpty()) {
             return cannotBeJudged(
@@ -113,8 +124,11 @@ public final class ClaimCheck {
     }
 
     /**
-     * The result for broken cases when there is no base. An {@code exists} claim is not certainly broken if some
-     * choices for an {@code any} line could not run, since one of them might have satisfied it.
+     * The result for cases that break the claim, when there is no base.
+     *
+     * <p>A test's line {@code any} stands for an arbitrary call, and gives a case for each choice of that call. Some of
+     * these cases may have been skipped because they cannot run. One of them might have had a witness, so an
+     * {@code exists} claim is then not certainly broken.
      */
     private UnmetClaim judgeWithoutBase(List<Litmus.Case> broken) {
         List<Litmus.Case> certainlyBroken = broken.stream()
@@ -125,7 +139,9 @@ public final class ClaimCheck {
                 : brokenIn(certainlyBroken, releaseRemark(certainlyBroken));
     }
 
-    /** Whether the claim is an {@code exists}, and a case with the same values of the variables could not run. */
+    /**
+     * Whether the claim is an {@code exists}, and a case that differs only in its choice for {@code any} was skipped.
+     */
     private boolean mayHaveSkippedWitness(Litmus.Case testCase) {
         return claim.kind() == Claim.Kind.EXISTS
                 && test.partlyRunnableFamilies().contains(testCase.valueByVariable());
@@ -152,7 +168,7 @@ public final class ClaimCheck {
         return " as Linux " + String.join(" and ", breaking) + "; it does as " + String.join(" and ", releasesThatHold);
     }
 
-    /** The result for broken cases when there is a base. Only the cases that the base does not break count. */
+    /** The result for cases that break the claim, when there is a base. Cases that also break it there are excused. */
     private UnmetClaim judgeAgainstBase(List<Litmus.Case> broken, Column base) {
         ClaimOnColumn onBase = new ClaimOnColumn(test, claim, base);
         List<Litmus.Case> onlyWithPatch = new ArrayList<>(broken);
@@ -165,8 +181,9 @@ public final class ClaimCheck {
     }
 
     /**
-     * The result for a claim that these cases break. If one run of the first case is enough to break the claim, the
-     * result includes the first such run. An unmet {@code assume} never gets a run.
+     * The result for a claim that these cases break. If a single run of the first case breaks the claim, the result
+     * includes that run, so that it can be repeated. No run is included for an {@code assume} claim, which is only a
+     * precondition of the test.
      */
     private UnmetClaim brokenIn(List<Litmus.Case> cases, String remark) {
         Litmus.Case first = cases.get(0);
@@ -184,11 +201,14 @@ public final class ClaimCheck {
     private BreakingRun breakingRun(Litmus.Case testCase, CaseRuns.Tally run) {
         int lastNamedCall = 0;
         for (Fact fact : claim.facts()) {
-            // The calls that replace an "any" line shift the later calls, and a run may add or move calls once more.
+            // A fact has the index of its call in the file. Convert that twice: the calls that replace an "any" line
+            // shift the later calls of the case, and the run may have added or moved calls too.
             int indexInCase = testCase.anyChoice().indexInProgram(fact.call());
             int numberInRun = run.variant().callNumbers().get(indexInCase);
             lastNamedCall = Math.max(lastNamedCall, numberInRun);
         }
+        // If a test preempts a call at each point in turn (delay=*), its runs start from a VM snapshot that was taken
+        // just before that call.
         int preemptedCall = run.variant().sweptDelayCall();
         int callsBeforeSnapshot = preemptedCall == Program.NO_CALL ? 0 : preemptedCall;
         return new BreakingRun(run.program(), lastNamedCall, callsBeforeSnapshot);
@@ -198,6 +218,7 @@ public final class ClaimCheck {
     private UnmetClaim doesNotHold(Cause cause, List<Litmus.Case> cases, String remark, @Nullable BreakingRun run) {
         String values = "";
         if (namesCases) {
+            // If no choice for "any" has given a witness, listing the choices would say nothing. Name only the values.
             values = onTested.needsOneWitness() ? test.describeValues(cases) : test.describe(cases);
         }
         String message = "does not hold" + (values.isEmpty() ? "" : " for " + values) + remark;

@@ -8,20 +8,27 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Evaluates one {@link Claim} on the runs of one kernel or design. It finds the cases that break the claim, and the
- * cases that satisfy it. {@link ClaimCheck} turns that into messages.
+ * Finds the cases of a litmus test that break one {@link Claim} (an assertion), and the cases that satisfy it.
+ * {@link ClaimCheck} turns the findings into messages.
  *
- * <p>Most claims must hold in every case. An {@code exists} claim is different. A <em>family</em> is a set of cases
- * that differ only in the calls chosen for the test's {@code any} lines, and {@code exists} needs just one
- * <em>witness</em> in each family: a case with a run that matches the claim.
+ * <p>A litmus test is a short program of system calls, and a <em>case</em> is one concrete version of it. Each run of a
+ * case has an <em>outcome</em>, made of <em>facts</em> such as a call's result. A fact can be unknown. The
+ * {@link Column} holds the runs on one kernel, or on pagetwin's model.
  *
- * <p>An {@code assume} claim states a precondition of the test. A case that misses a precondition cannot break the
- * other claims, and is no witness.
+ * <p>A test's line {@code any} stands for an arbitrary call. The cases that differ only in the choice of that call are
+ * a <em>family</em>. Without {@code any}, each case is its own family. The kinds of claim are judged as follows:
+ *
+ * <ul>
+ *   <li>{@code require} and {@code forbid} must hold in every case.
+ *   <li>{@code exists} needs one <em>witness</em> in each family: a case in which the claim holds.
+ *   <li>{@code assume} states an <em>assumption</em>, a precondition of the test. A case that does not meet the
+ *       assumptions is ignored by the other claims: it neither breaks them, nor is it a witness.
+ * </ul>
  */
 record ClaimOnColumn(Litmus test, Claim claim, Column column) {
     /**
-     * The cases that break the claim. An {@code exists} counts as broken only in a family whose runs are all
-     * complete and known.
+     * The cases that break the claim. A family does not break an {@code exists} claim while a run is missing or a fact
+     * is unknown, because that run might have been a witness.
      */
     List<Litmus.Case> breakingCases() {
         List<Litmus.Case> breaking = new ArrayList<>();
@@ -34,11 +41,15 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
         return breaking;
     }
 
-    /** The cases that must still be judged: all that the claim applies to, except the families that have a witness. */
+    /**
+     * The cases that must still be judged. These are the cases that the claim applies to. If the claim needs only one
+     * witness, the families that have a witness are left out.
+     */
     List<Litmus.Case> unsettledCases() {
         List<Litmus.Case> unsettled = new ArrayList<>();
         for (List<Litmus.Case> family : Litmus.families(applicableCases())) {
-            if (!needsOneWitness() || family.stream().noneMatch(this::isWitness)) {
+            boolean isSettled = needsOneWitness() && family.stream().anyMatch(this::isWitness);
+            if (!isSettled) {
                 unsettled.addAll(family);
             }
         }
@@ -73,7 +84,11 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
                 .toList();
     }
 
-    /** Whether the outcomes of a case satisfy each {@code assume} line that applies to its values. */
+    /**
+     * Whether the outcomes of a case meet the test's assumptions. An {@code assume} line may be restricted to some
+     * values of the test's variables, and is ignored for a case with other values. Otherwise the case must make the
+     * calls that the line names, their facts must be known, and the line must hold.
+     */
     private boolean meetsAssumptions(Litmus.Case testCase, List<RunOutcome> outcomes) {
         return test.claims().stream()
                 .filter(other -> other.kind() == Claim.Kind.ASSUME && testCase.hasValuesAmong(other.selectedValues()))
@@ -82,14 +97,14 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
                         && assumption.holdsFor(testCase, outcomes));
     }
 
-    /** Whether all runs of a family are complete, and know all facts of the claim. */
+    /** Whether no run of a family is missing, and the claim's facts are known in every run. */
     private boolean isFullyKnown(List<Litmus.Case> family) {
         return family.stream()
                 .allMatch(testCase -> column.isComplete(testCase)
                         && claim.isKnownIn(column.runsOf(testCase).outcomes()));
     }
 
-    /** Whether a case breaks the claim. A case that misses the test's assumptions can only break an assumption. */
+    /** Whether a case breaks the claim. If the case does not meet the assumptions, it can break only an assumption. */
     private boolean breaks(Litmus.Case testCase) {
         List<RunOutcome> outcomes = column.runsOf(testCase).outcomes();
         if (claim.holdsFor(testCase, knownOutcomes(testCase))) {
@@ -98,7 +113,7 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
         return claim.kind() == Claim.Kind.ASSUME || meetsAssumptions(testCase, outcomes);
     }
 
-    /** Whether all runs of a case are complete, know the claim's facts, and satisfy the claim. */
+    /** Whether the claim certainly holds for a case: no run is missing, the facts are known, and they satisfy it. */
     boolean isShownToHold(Litmus.Case testCase) {
         List<RunOutcome> outcomes = column.runsOf(testCase).outcomes();
         return column.isComplete(testCase) && claim.isKnownIn(outcomes) && claim.holdsFor(testCase, outcomes);
@@ -122,7 +137,7 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
         return null;
     }
 
-    /** Names the case, and its matching run that has the shortest description. */
+    /** Names the case and a run of it that satisfies the claim. Of several runs, it takes the shortest to describe. */
     private String describeWitness(Litmus.Case witness) {
         String run = knownOutcomes(witness).stream()
                 .filter(outcome -> claim.holdsFor(witness, List.of(outcome)))

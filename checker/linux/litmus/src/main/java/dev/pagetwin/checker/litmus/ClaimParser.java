@@ -9,24 +9,30 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Parses the {@link Claim}s and {@code show} lines of a litmus test, once its cases are built. A claim such as
- * {@code forbid n=1..3 5:tag=0} says that, for the values 1 to 3 of the variable {@code n}, call 5 never reads tag 0.
- * The word {@code n=1..3} selects cases. The word {@code 5:tag=0} is a {@link Claim.Term} about the {@link Fact}
- * {@code 5:tag}.
+ * Parses the assertions ({@link Claim}s) of a litmus test, and its {@code show} lines, which name values to print.
  *
- * <p>A term that could never match would make a {@code forbid} pass silently. So the parser checks that each call has
- * the fact that a term names, and that the fact can have the value.
+ * <p>A litmus test is a file with a short list of system calls. It has one <em>case</em>, a concrete program, for each
+ * combination of values of its variables. A {@link Fact} is something that a call reports: {@code 5:tag} is the tag
+ * that call 5 reads. A <em>measure</em> is a fact that is a cost or a counter, such as {@code 5:faults}.
+ *
+ * <p>The claim {@code forbid n=1..3 5:tag=0} says that call 5 never reads tag 0 if the variable {@code n} is 1 to 3.
+ * The word {@code n=1..3} selects cases. The word {@code 5:tag=0} is a <em>term</em>.
+ *
+ * <p>A term that could never match would make a {@code forbid} pass silently. So the parser checks that the call
+ * reports the fact, and that the fact can have the value. Each text that is passed to {@code rejectUnless} or
+ * {@code unexpected} completes the message "found WORD, expected ...".
  *
  * @param variables the values of each variable
- * @param labels the name of each call
- * @param anyLines the indexes of the calls that are {@code any}
- * @param cases the test's cases, before {@code any} is expanded
- * @param sizes computes sizes such as {@code 2*cont}
+ * @param labels the name of each call, by default its number
+ * @param anyLines the indexes of the lines {@code any}, which stand for arbitrary calls
+ * @param cases the test's cases, before calls are chosen for {@code any}
+ * @param sizes computes symbolic sizes such as {@code 2*cont}, where {@code cont} is the pages in a contpte block
  */
 record ClaimParser(
         Map<String, List<String>> variables,
@@ -36,6 +42,7 @@ record ClaimParser(
         Sizes sizes) {
     /**
      * A term: {@code CALL:FACT}, {@code CALL:!FACT}, or either with a relation and values, as in {@code 5:faults<=2}.
+     * As the name of a fact, {@code cont} is not a size, but the contiguous bit of a PTE.
      */
     private static final Pattern TERM =
             Pattern.compile("(?<call>\\w+):(?<not>!)?(?<fact>[\\w.-]+)((?<relation>=|[<>]=?)(?<values>.+))?");
@@ -73,8 +80,8 @@ record ClaimParser(
         }
         List<String> chosen = new ArrayList<>();
         for (String value : word.withErrorsHere(() -> Ranges.expand(sizes.withNumericRanges(sides[1])))) {
-            // After "for n in 1..cont", the declared values are plain numbers. So to match "n=cont", cont has
-            // to be converted to a number too.
+            // The value must be spelled as in the variable's "for" line. The range of "for n in 1..cont" was expanded
+            // to plain numbers. So for "n=cont" to match, cont has to be converted to a number too.
             String spelling =
                     declared.contains(value) ? value : word.withErrorsHere(() -> sizes.evaluateAsPages(value));
             word.rejectUnless(declared.contains(spelling), "values among " + Ranges.text(declared));
@@ -83,7 +90,10 @@ record ClaimParser(
         selectedValues.put(variable, chosen);
     }
 
-    /** Parses a word of a {@code show} line, such as {@code 5:order,cont}. Throws {@link BadInput} at a mistake. */
+    /**
+     * Parses a word of a {@code show} line. For example, {@code 5:tag,data} names two facts of call 5. Throws
+     * {@link BadInput} at a mistake.
+     */
     List<Fact> parseShow(LitmusWord word) {
         String[] sides = word.text().split(":", 2);
         word.rejectUnless(sides.length == 2, "CALL:FACT such as 5:faults or 5:order,cont");
@@ -114,7 +124,7 @@ record ClaimParser(
                     /* valuesByVariables= */ Map.of(),
                     parseComparedFact(word, fact, operand, selectedCases));
         }
-        // Many cases give the same text, which is parsed only once.
+        // Many cases have the same operand after their variables are replaced. This cache parses each text only once.
         Map<String, List<String>> valuesByText = new HashMap<>();
         // The term's values in each case. A case is identified by the values of its variables.
         Map<Map<String, String>, List<String>> byCase = new HashMap<>();
@@ -138,9 +148,10 @@ record ClaimParser(
 
     /** Parses the right side of a term, such as {@code 1,3..5} or {@code cont}, and checks that it suits the fact. */
     private List<String> parseValues(LitmusWord word, Fact fact, Claim.Relation relation, String operand) {
-        // Turn sizes such as cont into numbers (an order or a count of pages), and then expand the ranges.
-        List<String> values = word.withErrorsHere(() -> Ranges.expand(Sizes.mapValues(
-                operand, fact.type() == Fact.Type.ORDER ? sizes::evaluateAsOrder : sizes::evaluateAsPages)));
+        // Turn sizes such as cont into numbers (a folio order or a count of pages), and then expand the ranges.
+        UnaryOperator<String> evaluateSize =
+                fact.type() == Fact.Type.ORDER ? sizes::evaluateAsOrder : sizes::evaluateAsPages;
+        List<String> values = word.withErrorsHere(() -> Ranges.expand(Sizes.mapValues(operand, evaluateSize)));
         if (relation == Claim.Relation.EQUAL) {
             word.rejectUnless(
                     fact.type().allows(values), fact.name() + "=" + fact.type().expected());
@@ -156,7 +167,8 @@ record ClaimParser(
         String[] sides = text.split(":", 2);
         Fact right = parseFact(word, sides[0], sides[1], selectedCases);
         word.rejectUnless(left.type() == right.type(), "two facts of one kind");
-        // A fact that is neither a measure nor a result has one value for each page, so the two calls must be alike.
+        // A call has a single result, and a single value of each measure. Other facts have a value for each page. They
+        // are compared page by page, so the two calls must have the same type and length.
         boolean perPage = left.type() != Fact.Type.MEASURE && left.type() != Fact.Type.RESULT;
         for (Litmus.Case testCase : selectedCases) {
             Call first = testCase.program().calls().get(left.call());
@@ -168,34 +180,35 @@ record ClaimParser(
         return right;
     }
 
-    /** Finds the call with this label, and checks that it shows the named fact in each of the cases. */
+    /** Finds the call with this label, and checks that it reports the named fact in each of the cases. */
     private Fact parseFact(LitmusWord word, String label, String name, List<Litmus.Case> selectedCases) {
         int call = labels.indexOf(label);
         word.rejectUnless(call >= 0, "one of the calls " + Ranges.text(labels));
         word.rejectUnless(!anyLines.contains(call), "a call other than any, such as an observe after it");
         Fact fact = new Fact(call, name);
-        selectedCases.forEach(testCase -> checkShown(word, fact, testCase.program()));
+        selectedCases.forEach(testCase -> checkReported(word, fact, testCase.program()));
         return fact;
     }
 
-    /** Throws {@link BadInput} unless the call shows the fact in this program. */
-    private static void checkShown(LitmusWord word, Fact fact, Program program) {
+    /** Throws {@link BadInput} unless the fact's call reports that fact in this program. */
+    private static void checkReported(LitmusWord word, Fact fact, Program program) {
         Call call = program.calls().get(fact.call());
-        // The facts that this call reports. A call that gets SIGKILL reports none.
-        List<String> shown = RunOutcome.factNamesShownBy(call);
-        word.rejectUnless(!shown.isEmpty(), "a call that is not killed");
+        // Every call reports at least its result, unless it gets SIGKILL.
+        List<String> reported = RunOutcome.factNamesShownBy(call);
+        word.rejectUnless(!reported.isEmpty(), "a call that is not killed");
         CallMeasure measure = CallMeasure.named(fact.name());
         if (measure != null) {
             measure.requireMeasurable(word, program, fact.call());
             return;
         }
         word.rejectUnless(
-                shown.contains(fact.name()),
-                "a fact of " + call.type().text() + ": " + String.join(", ", shown) + "; or a measure: "
+                reported.contains(fact.name()),
+                "a fact of " + call.type().text() + ": " + String.join(", ", reported) + "; or a measure: "
                         + CallMeasure.NAMES);
-        // Some calls are retried after an injected allocation failure, and then have no single result to check.
+        // The argument fail-nth makes an allocation of the call fail. Some calls are then repeated, and so have no
+        // single result to check.
         if (fact.type() == Fact.Type.RESULT && Variant.isRetriedAfterInjectedFailure(program, call)) {
-            // If unchecked=yes would prevent the repetition, say so in the message.
+            // On a kernel, the setting unchecked=yes prevents the repetition of most calls. If it would here, say so.
             String onKernels = Variant.isRetriedAfterInjectedFailure(program.asUnchecked(), call)
                     ? ""
                     : " (on a kernel, not with setup unchecked=yes)";

@@ -7,18 +7,22 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Compares the columns of a {@link JointTable}, case by case.
+ * Compares what one litmus test does on several kernels and designs, which are the columns of a {@link JointTable}. A
+ * litmus test is a short program of system calls, and a <em>case</em> is one concrete version of it. A design is an
+ * implementation that runs on pagetwin's model ({@link Column#isModel}).
  *
- * <p>The model and the kernels do not know the same facts. So if a design is among the columns, the facts that only
- * some columns know are <em>hidden</em>: they are neither shown nor compared.
+ * <p>Each run of a case has an <em>outcome</em>, made of <em>facts</em> such as a call's result or a bit of a PTE. The
+ * model and the kernels cannot report the same facts. So if a design is among the columns, the facts that only some
+ * columns know are <em>hidden</em>: they are neither shown nor compared.
  *
  * @param columns the designs, followed by the kernels
  * @param hidden the hidden facts
  */
 record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
     /**
-     * Finds the facts to hide. A fact is hidden if only some outcomes of a case know it, because it would split rows
-     * for no reason. A fact is never hidden if the test names it, or if it is among {@code alwaysShown}.
+     * Finds the facts to hide. A fact is hidden if some outcomes of a case know it and others do not. Otherwise
+     * outcomes that really agree would get separate rows in the table. A fact is never hidden if the test asks for it
+     * by name, or if it is among {@code alwaysShown}.
      */
     static ColumnComparison of(Litmus test, List<Column> columns, Set<Fact> alwaysShown) {
         if (!hasDesign(columns)) {
@@ -30,7 +34,8 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
             columns.forEach(column -> outcomes.addAll(column.runsOf(testCase).outcomes()));
             for (Fact fact : Fact.allIn(outcomes)) {
                 boolean isMissingSomewhere = !outcomes.stream().allMatch(fact::isIn);
-                if (isMissingSomewhere || (fact.isUnknownIn(outcomes) && fact.variesAmong(outcomes))) {
+                boolean isPartlyUnknown = fact.isUnknownIn(outcomes) && fact.variesAmong(outcomes);
+                if (isMissingSomewhere || isPartlyUnknown) {
                     hidden.add(fact);
                 }
             }
@@ -41,7 +46,7 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
     }
 
     private static boolean hasDesign(List<Column> columns) {
-        return columns.get(0).isModel();
+        return columns.get(0).isModel(); // the designs come first
     }
 
     /** The runs of a case in each column, without the hidden facts. */
@@ -52,8 +57,8 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
     }
 
     /**
-     * Whether every column has a complete answer for a case. A design's failure counts as an answer. A kernel's failure
-     * does not, since it may have ended the case's runs early.
+     * Whether every column has a complete answer for a case. If a design fails a check, that counts as its answer. If a
+     * kernel fails a check, that does not count, because the failure may have ended the case's runs early.
      */
     boolean isAnsweredByAll(Litmus.Case testCase) {
         for (Column column : columns) {
@@ -78,12 +83,12 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
                 }
             }
         }
-        // The outcomes agree. The columns still differ if they have not all failed, or passed, in the same way.
-        return columns.stream()
-                        .map(column -> column.runsOf(testCase).failureReason())
-                        .distinct()
-                        .count()
-                > 1;
+        // The outcomes agree, so compare the reasons of the failures. A column without a failure has an empty reason.
+        long distinctReasons = columns.stream()
+                .map(column -> column.runsOf(testCase).failureReason())
+                .distinct()
+                .count();
+        return distinctReasons > 1;
     }
 
     /** Whether {@code column} has an outcome of a case that {@code other} does not have. */
@@ -111,14 +116,17 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
     }
 
     /**
-     * Whether an outcome differs from another column only by unknown facts. For example, a kernel shows
-     * {@code tag=1 young=yes}, and the model shows {@code tag=1 young=unknown}. The model's row then has a count of 0
-     * in the kernel's column, although the two do not really differ.
+     * Whether a row of the table seems to be missing from some column, but only because of unknown facts. For example,
+     * a kernel reports {@code tag=1 young=yes}, and the model reports {@code tag=1 young=unknown}. The model's row then
+     * has a count of 0 in the kernel's column, although the two do not really differ.
+     *
+     * @param shown the row's outcome, without the hidden facts
      */
     boolean differsOnlyByUnknownFacts(Litmus.Case testCase, RunOutcome shown) {
         if (!hasDesign(columns)) {
             return false;
         }
+        // Only facts that the test names matter here, because other partly unknown facts are hidden.
         boolean hasUnknownNamedFact =
                 testCase.factsNamedInFile().stream().anyMatch(fact -> fact.isUnknownIn(List.of(shown)));
         if (!hasUnknownNamedFact) {

@@ -10,28 +10,40 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Names one thing that a call of a litmus test shows, such as its result, the tag that it read, or a bit of a PTE. A
- * test writes it as {@code 5:tag}. The fact's values are in a {@link RunOutcome}, which is the outcome of one run.
+ * Names one thing that a call reports in a litmus test (a short program of system calls). Examples are the call's
+ * result, the tag that it has read, or a bit of a PTE. A test writes {@code 5:tag} for the tag that its fifth call
+ * reads.
  *
- * @param call the index of the call, from 0
+ * <p>A fact holds no value itself. The values are in a {@link RunOutcome}, which has everything that one run has
+ * reported. There a fact has a value for each page that the call covers, or for each granule (16 bytes with one tag).
+ *
+ * @param call the index of the call, from 0. So it is 4 for {@code 5:tag}
  */
 public record Fact(int call, String name) {
-    /** The values that a fact can have. Each constant gives the possible values, and then the usual value. */
+    /**
+     * The kinds of fact. Each constant gives the possible values, and then the usual value. {@link RunOutcome#NOTHING}
+     * there means that no value is the usual one.
+     */
     enum Type {
+        /** What the call returns. It may also be the name of an error. */
         RESULT("0.." + Arg.PAGES.max(), "0"),
         SIGNAL(String.join(",", RunOutcome.SIGNALS), RunOutcome.SIGNALS.get(Observation.Fault.NONE.ordinal())),
+        /** The byte that fills a granule. The highest value, {@code TORN}, stands for a mix of bytes. */
         DATA("0.." + Content.TORN, RunOutcome.NOTHING),
         TAG("0.." + Arg.TAG.max(), RunOutcome.NOTHING),
+        /** A NUMA node. */
         NODE("0,1", "0"),
         MAPCOUNT("0.." + Arg.PAGES.max(), "0"),
+        /** The order of a folio. */
         ORDER("0..18", RunOutcome.NOTHING),
+        /** A cost or a counter, such as the number of page faults. */
         MEASURE("a number", RunOutcome.NOTHING),
         FLAG(RunOutcome.YES + "," + RunOutcome.NO, RunOutcome.NOTHING);
 
-        /** The possible values, in the syntax of {@link Ranges}. */
+        /** The possible values, as a list such as {@code 0,1} or {@code 0..18}. For {@link #MEASURE}, a description. */
         private final String range;
 
-        /** The unremarkable value, which a table does not print if all outcomes have it. */
+        /** The unremarkable value. A printed table of outcomes leaves the fact out if every outcome has this value. */
         private final String usual;
 
         Type(String range, String usual) {
@@ -48,7 +60,8 @@ public record Fact(int call, String name) {
                 return values.stream().allMatch(Fact::isNumber);
             }
             Set<String> possible = Set.copyOf(Ranges.expand(range));
-            return values.stream().allMatch(value -> possible.contains(value) || this == RESULT && Errno.isName(value));
+            return values.stream()
+                    .allMatch(value -> possible.contains(value) || (this == RESULT && Errno.isName(value)));
         }
 
         /** The possible values, for an error message. */
@@ -74,7 +87,10 @@ public record Fact(int call, String name) {
         return value.matches("-?\\d{1,18}");
     }
 
-    /** Whether this fact is unknown for at least one page in at least one of the outcomes. */
+    /**
+     * Whether this fact is unknown for at least one page in at least one of the outcomes. A value is unknown if the
+     * kernel does not report it, or pagetwin's model cannot tell it.
+     */
     public boolean isUnknownIn(Collection<RunOutcome> outcomes) {
         return outcomes.stream().anyMatch(outcome -> valuesIn(outcome).contains(RunOutcome.UNKNOWN));
     }
@@ -106,7 +122,7 @@ public record Fact(int call, String name) {
         return outcome.factsByCall().get(call).containsKey(name);
     }
 
-    /** The value for one page or granule. A single value stands for all. */
+    /** The value for one page or granule. If the fact has a single value, that value applies to every page. */
     String valueIn(RunOutcome outcome, int page) {
         List<String> values = valuesIn(outcome);
         // The remainder makes a single value, or any shorter list, repeat.
@@ -124,7 +140,9 @@ public record Fact(int call, String name) {
                 || isAlways(type().usual, outcome);
     }
 
-    /** The fact as a claim would state it, such as {@code !cont} or {@code tag=1..4}. */
+    /**
+     * The fact and its value in the syntax of a test's assertions: {@code tag=1..4}, or {@code !dirty} for a clear bit.
+     */
     public String textIn(RunOutcome outcome) {
         if (isAlways(RunOutcome.YES, outcome)) {
             return name;

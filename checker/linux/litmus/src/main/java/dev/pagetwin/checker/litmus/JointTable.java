@@ -17,15 +17,18 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * A table with the outcomes of one litmus test on several designs and kernels side by side, one column for each. A
- * design is an implementation that runs on pagetwin's model. Unlike in an {@link OutcomeTable}, which compares a
- * patched kernel with its base, the columns are independent, and their page sizes may differ.
+ * A table that shows side by side what one litmus test does on several kernels and designs, with a column for each. A
+ * litmus test is a short program of system calls, and a <em>case</em> is one concrete version of it. A design is an
+ * implementation that runs on pagetwin's model. The columns are independent, and their page sizes may differ.
  *
- * <p>Each row counts the runs with one outcome. A row is marked as a <em>gap</em> if a real kernel shows its outcome
- * and the model does not allow it. {@link ColumnComparison} decides which facts are hidden, and whether the columns
- * differ.
+ * <p>Each row counts the runs with one <em>outcome</em>. An outcome is made of the <em>facts</em> that the calls have
+ * reported, such as their results. Facts that only some columns know are hidden. {@link ColumnComparison} finds these
+ * facts, and decides whether the columns differ.
+ *
+ * <p>A row is marked as a <em>gap</em> in the model if a real kernel has its outcome, but the model does not allow it.
  */
 public final class JointTable {
+    /** A column. {@code table} holds the runs on this column's design or kernel alone. */
     private record HeadedColumn(String heading, OutcomeTable<?> table) {
         /** The runs of this column's design or kernel. */
         Column tested() {
@@ -52,8 +55,8 @@ public final class JointTable {
      * Finds the gaps. Call this after adding the kernels' columns, and before adding the designs' columns.
      *
      * @param pageSize the model's page size. Kernels with another page size are not compared
-     * @param allowed given a case and a Linux release, returns every outcome that the reference design allows. The list
-     *     is empty if these outcomes are not known
+     * @param allowed given a case and a Linux release, returns every outcome that the model allows with pagetwin's own
+     *     implementation. The list is empty if these outcomes are not known
      */
     public void markGaps(int pageSize, BiFunction<Litmus.Case, String, List<RunOutcome>> allowed) {
         for (HeadedColumn column : columns) {
@@ -63,7 +66,7 @@ public final class JointTable {
         }
     }
 
-    /** Whether a kernel has shown an outcome of a case that the reference forbids. */
+    /** Whether a kernel has had an outcome in this case that the model does not allow. */
     public boolean hasGap(Litmus.Case testCase) {
         return gaps.hasGap(testCase);
     }
@@ -94,7 +97,7 @@ public final class JointTable {
         return parts.toString();
     }
 
-    /** The text to print: the question that the test asks, the table, and notes on gaps and hidden facts. */
+    /** The text to print: the comment at the top of the test, the table, and notes on gaps and hidden facts. */
     public List<String> lines() {
         Litmus test = test();
         ColumnComparison comparison = compareColumns(test);
@@ -137,6 +140,7 @@ public final class JointTable {
         return ColumnComparison.of(test, compared, /* alwaysShown= */ gaps.differingFacts());
     }
 
+    /** Groups the outcomes into rows, without the hidden facts, and returns the object that prints the rows. */
     private OutcomeText renderer(Litmus test, ColumnComparison comparison) {
         Map<Object, List<CaseRuns>> cacheByCaseKey = new HashMap<>();
         Function<Litmus.Case, List<CaseRuns>> shownRuns =
@@ -146,6 +150,7 @@ public final class JointTable {
         return new OutcomeText(test, columns.stream().map(HeadedColumn::heading).toList(), shownRuns, rows);
     }
 
+    /** The remark at the end of a row. {@code shown} is the row's outcome, without the hidden facts. */
     private RowRemark remarkFor(Litmus.Case testCase, RunOutcome shown, ColumnComparison comparison) {
         if (gaps.isGap(testCase, shown, comparison.hidden())) {
             return RowRemark.GAP;

@@ -19,8 +19,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A parsed litmus test: a short program of system calls and memory accesses, which asks what a design or a kernel does.
- * For example:
+ * A parsed litmus test: a short program of system calls and memory accesses, with assertions about what they report. It
+ * can run on a real kernel, or on pagetwin's model. For example:
  *
  * <pre>
  * # Do tags survive swap?
@@ -33,17 +33,17 @@ import java.util.stream.Collectors;
  * </pre>
  *
  * <p>This test maps a page with MTE, stores the tag {@code n}, swaps the page out, and loads the tag. The last line is
- * a {@link Claim}: call 4, the {@code ldg}, must read the tag {@code n}. A <em>design</em> is an implementation
- * that runs on pagetwin's model.
+ * an assertion, called a {@link Claim}: call 4, the {@code ldg}, must read the tag {@code n}. Something that a call
+ * reports, such as {@code 4:tag}, is a {@link Fact}. All facts of one run are its <em>outcome</em>.
  *
- * <p>The test has a {@link Case} for each combination of the variables' values. A line {@code any} stands for an
- * arbitrary call, and multiplies the cases by the choices for it. The cases that differ only in that choice are a
- * <em>family</em>.
+ * <p>The test has a {@link Case}, a concrete program, for each combination of the variables' values: three in the
+ * example. A test may also have a line {@code any}, which stands for an arbitrary call. Each choice of that call then
+ * gives a separate case. The cases that differ only in that choice are a <em>family</em>.
  *
  * @param name the name of the test's file
  * @param text the contents of that file
  * @param pageSize in bytes. It decides how many pages a test means by {@code cont} (a contpte block) and {@code pmd}
- * @param question the comment at its top, or empty
+ * @param question the comment at the top of the file, or empty
  * @param labels the name of each call, by default its number
  * @param callTexts the text of each call, with its variables
  * @param cases one for each combination of the variables' values, and each choice of {@code any}
@@ -98,8 +98,8 @@ public record Litmus(
         }
 
         /**
-         * The program without its read-back. In a test with {@code any}, each case ends with extra calls that read all
-         * pages back. A case of another test has no such calls, and is returned whole.
+         * The program without its read-back. The read-back exists only in a test with {@code any}: there, each case
+         * ends with extra calls that read all pages. For other tests, this returns the whole program.
          */
         public Program withoutReadBack() {
             if (!anyChoice.hasAnyLine()) {
@@ -139,15 +139,16 @@ public record Litmus(
         }
 
         /**
-         * Whether the case can be compared between two kernels. A case with a fixed delay or a fixed {@code fail-nth}
-         * cannot be, because the same number hits a different place in each build. With {@code *} in place of the
-         * number, all places are tried, and the case can be compared.
+         * Whether the case's outcomes can be compared between two kernel builds. They cannot if the case has a fixed
+         * {@code delay} or {@code fail-nth}, because the same number hits a different place in each build. With {@code
+         * *} instead of a number, all places are tried, and the outcomes can be compared.
          */
         public boolean isComparableAcrossBuilds() {
             for (int i = 0; i < program.calls().size(); i++) {
                 Call call = program.calls().get(i);
                 boolean hasFixedFailure = call.has(Arg.FAIL_NTH) && i != sweptFailureCall;
-                // A race or a kill happens after a delay. That delay is fixed, unless the call has delay=*.
+                // A race or a kill happens after a delay. That delay is fixed, unless the call has delay=*. The
+                // argument resume= is a fixed delay too: the time until the preempted thread goes on.
                 boolean racesOrIsKilled = (call.has(Arg.RACE) || call.has(Arg.KILL)) && call.type() != CallType.SLEEP;
                 boolean hasFixedDelay = (racesOrIsKilled && i != sweptDelayCall) || call.has(Arg.RESUME);
                 if (hasFixedFailure || hasFixedDelay) {
@@ -158,8 +159,8 @@ public record Litmus(
         }
 
         /**
-         * Whether this case has an allowed value for each variable that a claim restricts. {@code allowedValues} maps
-         * each of these variables to its allowed values.
+         * Whether this case's variables have allowed values. For example, {@code {n=[1, 2]}} demands that {@code n} is
+         * 1 or 2. A variable that is not in the map may have any value.
          */
         boolean hasValuesAmong(Map<String, List<String>> allowedValues) {
             return allowedValues.entrySet().stream()
@@ -169,7 +170,8 @@ public record Litmus(
     }
 
     /**
-     * Parses the text of a file, for the smallest page size with which it has no mistake.
+     * Parses the text of a file. Whether a test is valid can depend on the page size, so this tries each page size from
+     * the smallest up, and uses the first that works.
      *
      * @throws BadInput with file, line, column, what was found and what was expected
      */
@@ -200,7 +202,9 @@ public record Litmus(
     }
 
     /**
-     * This test with the cases that can run. {@code leftOut} has the variables' values of the cases that cannot run.
+     * This test with only the cases that can run.
+     *
+     * @param leftOut for each case that cannot run, the values of its variables
      */
     Litmus withRunnableCases(List<Case> runnable, Set<Map<String, String>> leftOut) {
         Set<Map<String, String>> partlyRunnable = runnable.stream()
@@ -211,8 +215,8 @@ public record Litmus(
     }
 
     /**
-     * Whether the {@code setup} line names a swap device. This looks at the text, since the parsed program does not
-     * tell {@code swap=zram} from the default.
+     * Whether the {@code setup} line, which has the kernel's settings, names a swap device. This looks at the text,
+     * because the default is zram: after parsing, {@code swap=zram} looks the same as no {@code swap=} at all.
      */
     public boolean namesSwap() {
         return NAMES_SWAP.matcher(text).find();
@@ -228,7 +232,11 @@ public record Litmus(
         return !cases.isEmpty() && cases.get(0).anyChoice.hasAnyLine();
     }
 
-    /** Whether an outcome of a case is known to break an {@code assume} line, or lacks a call that the line names. */
+    /**
+     * Whether an outcome is known to break a precondition of the test, an {@code assume} line. It also breaks the line
+     * if the case does not make a call that the line names. That happens if the call chosen for {@code any} has made
+     * the named call impossible.
+     */
     public boolean breaksAssumption(Case testCase, RunOutcome outcome) {
         List<RunOutcome> outcomes = List.of(outcome);
         for (Claim claim : claims) {
@@ -247,7 +255,7 @@ public record Litmus(
         return false;
     }
 
-    /** The question as the first lines of a result. Empty if there is none. */
+    /** The {@link #question}, wrapped into lines to print above a result. Empty if there is none. */
     public List<String> questionLines() {
         return question.isEmpty() ? List.of() : Wrap.words("  ", Output.oneLine(question));
     }
@@ -265,7 +273,8 @@ public record Litmus(
         if (!hasAnyLine()) {
             return describeValues(described);
         }
-        // Group the families by the text that describes their chosen calls. A family's first case supplies its values.
+        // Families with the same chosen calls share one entry, as in "n=1,2 any: fork; n=3 any: mlock". The map has the
+        // first case of each family, which is enough to get the family's values.
         Map<String, List<Case>> byChoices = new LinkedHashMap<>();
         for (List<Case> family : families(described)) {
             String choices =

@@ -12,21 +12,26 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Parses the text of one litmus test into a {@link Litmus}. Use a new parser for each text.
+ * Parses the text of one litmus test, a short program of system calls with assertions, into a {@link Litmus}. Use a new
+ * parser for each text.
  *
  * <ol>
- *   <li>The lines are sorted by their first word: variables ({@code for n in 1..4}), the {@code setup}, calls, claims
- *       ({@code require 5:tag=1}), and lines that name facts to print ({@code show 5:faults}).
+ *   <li>The lines are classified by their first word. A line declares a variable ({@code for n in 1..4}), chooses the
+ *       kernel's settings ({@code setup}), makes a call, asserts something ({@code require 5:tag=1}), or names
+ *       something to print ({@code show 5:faults}). An assertion is called a <em>claim</em>. Something that a call
+ *       reports, such as {@code 5:tag}, the tag that call 5 reads, is a <em>fact</em>.
  *   <li>A {@link CaseBuilder} builds one <em>case</em>, a concrete program, for each combination of the variables'
  *       values. So every mistake shows at once, before any kernel is built.
  *   <li>{@link ClaimParser} parses the claims and the {@code show} lines, and checks that they fit the cases.
  *   <li>{@link AnyExpander} replaces each line {@code any N} with every sequence of up to N calls.
  * </ol>
+ *
+ * <p>Each text that is passed to {@code rejectUnless} completes the error message "found WORD, expected ...".
  */
 final class LitmusParser {
     /**
-     * The most calls in a test. This is half the limit for a program on a real kernel, which leaves room for the calls
-     * that {@code delay=*} adds.
+     * The most calls in a test. A program on a real kernel may have twice as many. The spare half is for the calls that
+     * pagetwin adds when it tries each timing of a race ({@code delay=*}).
      */
     private static final int MAX_CALLS = 2048;
 
@@ -35,10 +40,12 @@ final class LitmusParser {
 
     private record ClaimLine(Claim.Kind kind, List<LitmusWord> words) {}
 
+    /** The name of the test's file. */
     private final String name;
-    /** Computes symbolic sizes, such as {@code 2*cont}, for one page size. */
+    /** Computes symbolic sizes for one page size. An example is {@code 2*cont}, the pages in two contpte blocks. */
     private final Sizes sizes;
 
+    /** The values of each variable. */
     private final Map<String, List<String>> variables = new LinkedHashMap<>();
     /** The name of each variable in its {@code for} line, for the error about an unused variable. */
     private final List<LitmusWord> variableWords = new ArrayList<>();
@@ -47,13 +54,14 @@ final class LitmusParser {
 
     private final List<List<LitmusWord>> callLines = new ArrayList<>();
     private final List<ClaimLine> claimLines = new ArrayList<>();
+    /** The words of all {@code show} lines, without the keyword. */
     private final List<LitmusWord> showWords = new ArrayList<>();
     /** The {@code any} lines, by their index in {@link #callLines}. */
     private final Map<Integer, AnyExpander.AnyLine> anyLines = new HashMap<>();
 
     private List<LitmusWord> setupLine = List.of();
 
-    /** Every assignment of values to the variables so far. */
+    /** Every combination of values of the variables so far. It starts as one combination, which has no variables. */
     private List<Map<String, String>> combinations = List.of(Map.of());
 
     LitmusParser(String name, Sizes sizes) {
@@ -70,8 +78,8 @@ final class LitmusParser {
             }
         }
         // A test needs at least one call that is not "any". The error is reported at the end of the file.
-        new LitmusWord(name, lines.size() + 1, 1, "the end of the file")
-                .rejectUnless(callLines.size() > anyLines.size(), "a call such as mmap");
+        LitmusWord endOfFile = new LitmusWord(name, lines.size() + 1, /* column= */ 1, "the end of the file");
+        endOfFile.rejectUnless(callLines.size() > anyLines.size(), "a call such as mmap");
 
         List<Litmus.Case> cases = buildCases();
         ClaimParser claimParser = new ClaimParser(variables, labels, anyLines.keySet(), cases, sizes);
@@ -114,7 +122,7 @@ final class LitmusParser {
                 .toList();
     }
 
-    /** The first paragraph of the comment at the top of the file. */
+    /** The question that the test asks, which is the first paragraph of the comment at the top of the file. */
     private static String question(List<String> lines) {
         return lines.stream()
                 .takeWhile(line -> line.startsWith("#"))
@@ -153,7 +161,9 @@ final class LitmusParser {
         if (labels.contains(label)) {
             throw first.mistake("a second call is named " + label + "; give it another name, as in a: read");
         }
-        LitmusWord.wordOrEndOfLine(words, 1).rejectUnless(!labelled || words.size() > 1, "a call such as mmap");
+        if (labelled) {
+            LitmusWord.wordOrEndOfLine(words, 1).rejectUnless(words.size() > 1, "a call such as mmap");
+        }
         first.rejectUnless(callLines.size() < MAX_CALLS, "at most " + Phrases.count(MAX_CALLS, "call"));
         labels.add(label);
         List<LitmusWord> call = labelled ? words.subList(1, words.size()) : words;
@@ -170,7 +180,7 @@ final class LitmusParser {
                 line.text().equals("any") ? 1 : Integer.parseInt(line.text().substring("any ".length()));
         anyLines.put(callLines.size(), new AnyExpander.AnyLine(line, maxCalls));
         // A call that does nothing holds the line's place until AnyExpander replaces it.
-        callLines.add(List.of(line.withTextAt(0, AnyExpander.PLACEHOLDER.text())));
+        callLines.add(List.of(line.withTextAt(/* offset= */ 0, AnyExpander.PLACEHOLDER.text())));
     }
 
     /** Adds a line {@code for NAME in VALUES}. */
@@ -182,6 +192,7 @@ final class LitmusParser {
         LitmusWord in = LitmusWord.wordOrEndOfLine(words, 2);
         in.rejectUnless(in.text().equals("in"), "in");
 
+        // The rest of the line has the values. If they are missing, the error below points to the end of the line.
         LitmusWord valueList = words.size() > FIRST_VALUE_WORD
                 ? LitmusWord.join(words.subList(FIRST_VALUE_WORD, words.size()))
                 : LitmusWord.wordOrEndOfLine(words, FIRST_VALUE_WORD);

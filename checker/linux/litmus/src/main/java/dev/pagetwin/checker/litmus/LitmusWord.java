@@ -6,19 +6,26 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** A word of a litmus test with its place, from which error messages are made. Lines and columns count from 1. */
+/**
+ * A word in the file of a litmus test (a short program of system calls), with its position. The parsers use it to
+ * report a mistake at that position. Lines and columns count from 1.
+ */
 record LitmusWord(String file, int line, int column, String text) {
     private static final Pattern WORD = Pattern.compile("\\S+");
 
-    /** Splits a line into words, without its comment. */
+    /** Splits a line into words. A comment, from {@code #} to the end of the line, is dropped. */
     static List<LitmusWord> split(String file, int line, String text) {
-        return WORD.matcher(text.split("#", -1)[0])
+        String beforeComment = text.split("#", -1)[0];
+        return WORD.matcher(beforeComment)
                 .results()
                 .map(found -> new LitmusWord(file, line, found.start() + 1, found.group()))
                 .toList();
     }
 
-    /** A word of a line, or the end of the line if that is too short. */
+    /**
+     * The word at an index. If the line has too few words, returns a stand-in just after the last word. An error at the
+     * stand-in reads "found the end of the line, expected ...".
+     */
     static LitmusWord wordOrEndOfLine(List<LitmusWord> words, int index) {
         if (index < words.size()) {
             return words.get(index);
@@ -27,17 +34,17 @@ record LitmusWord(String file, int line, int column, String text) {
         return last.withTextAt(last.text.length(), "the end of the line");
     }
 
-    /** Several words as one, at the place of the first. */
+    /** Joins several words into one, which has the position of the first. */
     static LitmusWord join(List<LitmusWord> words) {
         return words.get(0).withTextAt(0, words.stream().map(LitmusWord::text).collect(Collectors.joining(" ")));
     }
 
-    /** Another text, at an offset from this word's column. */
+    /** A word with another text, on the same line, and {@code offset} columns to the right of this word. */
     LitmusWord withTextAt(int offset, String otherText) {
         return new LitmusWord(file, line, column + offset, otherText);
     }
 
-    /** Throws {@link BadInput} with this word and what was expected in its place, unless a condition holds. */
+    /** Unless {@code holds} is true, throws a {@link BadInput} that says "found WORD, expected ...". */
     void rejectUnless(boolean holds, String expected) {
         if (!holds) {
             throw unexpected(expected);

@@ -10,12 +10,18 @@ import java.util.TreeSet;
 import java.util.function.BiFunction;
 
 /**
- * The gaps that a litmus test has found in pagetwin's model. A gap is an outcome that a real kernel shows and the
- * model's reference design does not allow: the model is then wrong or incomplete. {@link JointTable} marks them in its
- * rows.
+ * Collects the gaps that a litmus test has found in pagetwin's model. A litmus test is a short program of system calls,
+ * and a <em>case</em> is one concrete version of it. A run of a case has an <em>outcome</em>, made of <em>facts</em>
+ * such as a call's result.
+ *
+ * <p>A <em>gap</em> is an outcome that a real kernel has, but that the model does not allow. The model is then wrong or
+ * incomplete. {@link JointTable} marks the gaps in the table that it prints.
  */
 final class ModelGaps {
-    /** For the key of each case that has gaps: each such outcome, with the facts in which it differs from the model. */
+    /**
+     * The gaps of each case, by {@link Litmus.Case#key}. The inner map has, for each gap, the facts in which it differs
+     * from the most similar outcome of the model.
+     */
     private final Map<Object, Map<RunOutcome, Set<Fact>>> gapsByCase = new HashMap<>();
 
     /**
@@ -26,9 +32,9 @@ final class ModelGaps {
     void addGapsOf(OutcomeTable<?> kernelTable, BiFunction<Litmus.Case, String, List<RunOutcome>> allowed) {
         Column kernel = kernelTable.tested();
         for (Litmus.Case testCase : kernelTable.test().cases()) {
-            // A kernel's column has exactly one release.
-            List<RunOutcome> allowedOutcomes =
-                    allowed.apply(testCase, kernel.releases().get(0));
+            // The list has exactly one element for a kernel. Only the model can stand for several releases.
+            String release = kernel.releases().get(0);
+            List<RunOutcome> allowedOutcomes = allowed.apply(testCase, release);
             for (RunOutcome outcome : kernel.runsOf(testCase).outcomes()) {
                 Set<Fact> differences = outcome.differencesFromClosest(allowedOutcomes);
                 if (!differences.isEmpty()) {
@@ -48,7 +54,12 @@ final class ModelGaps {
         return gapsByCase.containsKey(testCase.key());
     }
 
-    /** Whether an outcome, from which the {@code hidden} facts have been removed, is a gap of a case. */
+    /**
+     * Whether an outcome in the printed table is a gap of a case.
+     *
+     * @param shown the outcome as printed
+     * @param hidden the facts that the table leaves out, and that {@code shown} therefore lacks
+     */
     boolean isGap(Litmus.Case testCase, RunOutcome shown, Set<Fact> hidden) {
         Set<RunOutcome> gaps = gapsByCase.getOrDefault(testCase.key(), Map.of()).keySet();
         return gaps.stream().anyMatch(gap -> gap.without(hidden).equals(shown));

@@ -11,17 +11,21 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * Identifies one row of an {@link OutcomeTable} or a {@link JointTable}. The cases of a litmus test share a row if they
- * agree in all of these components.
+ * Identifies one row in the table that is printed for a litmus test ({@link OutcomeTable} or {@link JointTable}).
  *
- * @param release empty, unless the designs have the outcome only when they imitate one Linux release
- * @param seenBy for each column, whether it has the outcome
- * @param runBy for each column, whether it has run the case at all
+ * <p>A litmus test is a short program of system calls, and a <em>case</em> is one concrete version of it. An
+ * <em>outcome</em> is what the calls have reported in one run. The table has a column for each kernel or model that has
+ * run the test, and each row counts the runs with one outcome. Several cases share a row if their keys are equal.
+ *
+ * @param release usually empty. pagetwin's model can imitate several Linux releases. If it has the outcome for only one
+ *     of them, this is that release
+ * @param seenBy for each column, whether it has had the outcome in the row's cases
+ * @param runBy for each column, whether it has run the row's cases at all
  */
 record OutcomeRowKey(RunOutcome outcome, RowRemark remark, String release, List<Boolean> seenBy, List<Boolean> runBy) {
-    /** The remark at the end of a row, which mainly says which kernels have its outcome. */
+    /** The remark at the end of a row. The "base" is the kernel without the patch that is being tested. */
     enum RowRemark {
-        /** Both kernels have the outcome, or they cannot be compared. */
+        /** There is nothing to remark: for example, the base and the patched kernel both have the outcome. */
         NONE(""),
         ONLY_ON_BASE("only on the base"),
         ONLY_WITH_PATCH("only with the patch"),
@@ -65,7 +69,10 @@ record OutcomeRowKey(RunOutcome outcome, RowRemark remark, String release, List<
         return rows;
     }
 
-    /** The Linux release to which some column restricts an outcome, or an empty string if no column does. */
+    /**
+     * The Linux release to which an outcome is specific in some column, or an empty string if there is none. If the
+     * columns name different releases, this takes the last in alphabetical order.
+     */
     private static String onlyReleaseWith(RunOutcome outcome, List<CaseRuns> columns) {
         return columns.stream()
                 .map(runs -> runs.onlyReleaseWith(outcome))

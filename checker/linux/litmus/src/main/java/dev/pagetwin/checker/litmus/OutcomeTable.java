@@ -13,14 +13,18 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The outcomes of a litmus test on a design or a kernel. For a patched kernel, it also has the outcomes on the base,
- * the kernel without the patch. The table has one {@link Column} per kernel or design. Each row is one outcome, with
- * the number of runs that had it.
+ * The results of a litmus test on one kernel, or on pagetwin's model. If a patch is tested, the table also has the
+ * results on the <em>base</em>, the kernel without the patch, and compares the two.
  *
- * <p>How often an outcome occurs depends on timing, and differs even between equivalent builds. So a patch is compared
- * with its base only by the set of outcomes of each case.
+ * <p>A litmus test is a short program of system calls, and a <em>case</em> is one concrete version of it. An
+ * <em>outcome</em> is what the calls have reported in one run. Each row of the table is one outcome, and each
+ * {@link Column} says how many of its runs had that outcome.
  *
- * @param base the unpatched kernel, or null
+ * <p>These counts depend on timing, and differ even between equivalent builds. So the comparison with the base ignores
+ * them, and asks only which outcomes each case has.
+ *
+ * @param tested the runs on the kernel or model under test
+ * @param base the runs on the base, or null if no patch is tested
  */
 public record OutcomeTable<C extends Column>(
         Litmus test, C tested, @Nullable C base) {
@@ -39,10 +43,17 @@ public record OutcomeTable<C extends Column>(
         return columns().stream().map(column -> column.runsOf(testCase)).toList();
     }
 
-    /** The remark for an outcome of a case: whether only the base or only the patched kernel has the outcome. */
+    /**
+     * The remark for an outcome of a case: whether only the base or only the patched kernel has the outcome. Measures
+     * (costs and counters) are ignored, because a patch may change them.
+     */
     private RowRemark remarkFor(Litmus.Case testCase, RunOutcome outcome) {
-        if (!isCompared(testCase)
-                || columns().stream().allMatch(column -> column.runsOf(testCase).hasIgnoringMeasures(outcome))) {
+        if (!isCompared(testCase)) {
+            return RowRemark.NONE;
+        }
+        boolean isOnBothKernels =
+                columns().stream().allMatch(column -> column.runsOf(testCase).hasIgnoringMeasures(outcome));
+        if (isOnBothKernels) {
             return RowRemark.NONE;
         }
         return tested.runsOf(testCase).hasIgnoringMeasures(outcome)
@@ -51,8 +62,9 @@ public record OutcomeTable<C extends Column>(
     }
 
     /**
-     * Whether a case is compared with the base. That needs complete runs on both kernels, and outcomes that depend
-     * neither on the build nor on chance, so that only the patch can cause a difference.
+     * Whether a case is compared with the base. A case is compared only if nothing but the patch can cause a
+     * difference. So its outcomes must depend neither on the build nor on chance (noise), and no run may be missing on
+     * either kernel.
      */
     private boolean isCompared(Litmus.Case testCase) {
         Column unpatched = base;
@@ -101,8 +113,9 @@ public record OutcomeTable<C extends Column>(
     }
 
     /**
-     * The exemptions that the patched kernel needs, and its base does not. An {@link Exemption} is a place where Linux
-     * departs from a rule of TLB maintenance on purpose. Empty unless every case is compared.
+     * The exemptions that the patched kernel needs, and the base does not. pagetwin checks that each run follows the
+     * rules of TLB maintenance. An {@link Exemption} excuses a situation in which Linux departs from these rules on
+     * purpose. The list is empty unless every case is compared.
      */
     private List<Exemption> newExemptions() {
         Column unpatched = base;
@@ -111,7 +124,8 @@ public record OutcomeTable<C extends Column>(
         }
         List<Exemption> exemptions = new ArrayList<>();
         for (Exemption exemption : Exemption.values()) {
-            // DEAD_ASID cannot be compared: only the patched kernel's runs go on until their processes exit.
+            // DEAD_ASID excuses the missing TLB flush when a process exits. Only the runs on the patched kernel go on
+            // until their processes exit, so this exemption cannot be compared.
             if (exemption != Exemption.DEAD_ASID
                     && tested.needsExemption(exemption)
                     && !unpatched.needsExemption(exemption)) {

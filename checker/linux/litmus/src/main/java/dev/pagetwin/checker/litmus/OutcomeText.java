@@ -15,8 +15,13 @@ import java.util.function.ToLongFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Renders an {@link OutcomeTable} or a {@link JointTable}, as text or as rows for the JSON and HTML reports. A column
- * is a kernel or a design, and a row counts the runs with one outcome. For example:
+ * Renders the results of a litmus test ({@link OutcomeTable} or {@link JointTable}), as text or as data for the JSON
+ * and HTML reports.
+ *
+ * <p>A litmus test is a short program of system calls, and a <em>case</em> is one concrete version of it. A
+ * <em>fact</em> is something that a call reports, and the facts of one run are its <em>outcome</em>. The table has a
+ * column for each kernel or model, and each row counts the runs with one outcome. In this example, call 4 loads a tag,
+ * and reads 0 in three runs on the patched kernel:
  *
  * <pre>
  *   4: ldg
@@ -32,7 +37,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class OutcomeText {
     private static final int MIN_COLUMN_WIDTH = 8;
 
-    /** A row of failed runs. {@code failedBy} says for each column whether it has failed for this reason. */
+    /**
+     * Identifies a row of runs that have failed a check, and so have no outcome. {@code failedBy} says for each column
+     * whether it has failed for this reason.
+     */
     private record FailedRow(String reason, List<Boolean> failedBy) {}
 
     private final Litmus test;
@@ -46,7 +54,9 @@ final class OutcomeText {
     /** The facts that the test asks for. They are printed even if they have their usual value. */
     private final Set<Fact> askedFacts = new HashSet<>();
 
+    /** The facts that are equal in all outcomes, and are printed beside their call. */
     private final List<Fact> sharedFacts = new ArrayList<>();
+    /** The facts that differ between outcomes, and are printed in the rows. */
     private final List<Fact> varyingFacts = new ArrayList<>();
 
     /** {@code runsOf} gives the runs of a case under each of the {@code headings}. */
@@ -73,8 +83,8 @@ final class OutcomeText {
     }
 
     /**
-     * The outcomes in which a call was made. A call can be missing from an outcome: the call that replaces an earlier
-     * {@code any} line may have made it impossible.
+     * The outcomes in which a call was made. A call can be missing in a test with an {@code any} line, which stands for
+     * an arbitrary call. If that call is an exit, for example, the process's later calls are dropped.
      */
     private static List<RunOutcome> outcomesWithCall(int call, List<RunOutcome> outcomes) {
         return outcomes.stream()
@@ -82,15 +92,16 @@ final class OutcomeText {
                 .toList();
     }
 
-    /** The table as text: a line for each call that shows something, the headings, and the rows. */
+    /** The table as text: the calls that have facts to print, the headings, and the rows. */
     List<String> lines() {
         Map<FailedRow, List<Litmus.Case>> failed = failedRows();
         if (rows.isEmpty() && failed.isEmpty()) {
             return List.of();
         }
         List<String> lines = new ArrayList<>();
+        String beforeFacts = failed.isEmpty() ? " -> always " : " -> in the runs that pass, ";
         for (int call = 0; call < test.callTexts().size(); call++) {
-            lines.addAll(callLines(call, failed.isEmpty() ? " -> always " : " -> in the runs that pass, "));
+            lines.addAll(callLines(call, beforeFacts));
         }
         lines.add(aligned(headings) + "outcome");
         for (OutcomeRows.Row row : forReports().rows()) {
@@ -159,8 +170,8 @@ final class OutcomeText {
     }
 
     /**
-     * The lines that show a call and its shared facts. Facts that are printed with a "not" sign, such as {@code !cont},
-     * come last. A call that shows nothing of interest has no line.
+     * The lines that show a call and its shared facts. Flags that are false, such as {@code !dirty}, come last. The
+     * result is empty if the call has neither shared nor varying facts.
      *
      * @param beforeFacts the text between the call and its facts
      */
@@ -188,9 +199,11 @@ final class OutcomeText {
     /** The varying facts of an outcome, such as {@code 4:tag=1 5:!cont}. */
     private String varyingFactsText(RunOutcome outcome) {
         String nothingToShow = test.hasAnyLine() ? "every check passes" : "every call succeeds";
-        StringJoiner facts = new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? nothingToShow : "as above");
-        // Normally a fact is left out if it is unknown and the test did not ask for it. But if that holds for every
-        // varying fact, these facts are printed after all, since the row would otherwise be blank.
+        // A row without varying facts refers to the shared facts, which are printed above the rows.
+        String textIfNoFacts = sharedFacts.isEmpty() ? nothingToShow : "as above";
+        StringJoiner facts = new StringJoiner(" ").setEmptyValue(textIfNoFacts);
+        // Normally a fact is left out if its value is unknown and the test did not ask for it. But if that would leave
+        // out every varying fact, print them after all.
         boolean printsUnknownFacts = varyingFacts.stream().allMatch(fact -> isUnknownAndUnasked(fact, outcome));
         for (int call = 0; call < test.callTexts().size(); call++) {
             String label = test.labels().get(call);
@@ -213,7 +226,7 @@ final class OutcomeText {
         return !askedFacts.contains(fact) && fact.isWhollyUnknownIn(outcome);
     }
 
-    /** The sum of a count over some cases, in each column. It is null for a column that has run none of them. */
+    /** For each column, the sum of a count over some cases, or null if the column has run none of these cases. */
     private List<@Nullable Long> countsByColumn(List<Litmus.Case> cases, ToLongFunction<CaseRuns> count) {
         List<@Nullable Long> sums = new ArrayList<>();
         for (int column = 0; column < headings.size(); column++) {

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.IntStream;
 
-/** Parses and prints lists of values as a litmus test writes them, such as {@code 1,15,32..47}. */
+/** Parses and prints lists of values in the syntax of pagetwin's litmus test files, such as {@code 1,15,32..47}. */
 final class Ranges {
     /** The most values that a range may have. */
     static final int MAX_VALUES = 10_000;
@@ -25,7 +25,7 @@ final class Ranges {
     private Ranges() {}
 
     /**
-     * Returns each value of a list.
+     * Splits a list into its values, and expands its ranges: {@code 1,4..6} gives 1, 4, 5 and 6.
      *
      * @throws IllegalArgumentException with what was found and what was expected
      */
@@ -54,16 +54,21 @@ final class Ranges {
         return IntStream.rangeClosed(first, last).mapToObj(Integer::toString).toList();
     }
 
-    /** Prints a list briefly. Four times the value 0 is {@code 0*4}, and a list that repeats is {@code (1..3)*4}. */
+    /**
+     * Prints a list briefly. The list 1,2,3 becomes {@code 1..3}, the list 0,0,0,0 becomes {@code 0*4}, and the list
+     * 1,5,1,5 becomes {@code (1,5)*2}.
+     */
     static String text(List<String> values) {
         int size = values.size();
-        boolean uniform = Set.copyOf(values).size() == 1;
-        for (int period = 2; !uniform && period <= size / 2; period++) {
+        // First look for a repeating pattern. Skip that if all values are equal, since 0*4 is shorter than (0*2)*2.
+        boolean allEqual = Set.copyOf(values).size() == 1;
+        for (int period = 2; !allEqual && period <= size / 2; period++) {
             // A list repeats with this period if shifting it by the period leaves it the same.
             if (size % period == 0 && values.subList(period, size).equals(values.subList(0, size - period))) {
                 return "(" + text(values.subList(0, period)) + ")*" + size / period;
             }
         }
+        // Otherwise print the list piece by piece. A piece is a range, or one value with its repetitions.
         StringJoiner text = new StringJoiner(",");
         int next = 0;
         while (next < size) {
@@ -82,7 +87,9 @@ final class Ranges {
         return text.toString();
     }
 
-    /** How many consecutive numbers a list starts with. */
+    /**
+     * How many consecutive numbers a list starts with: 3 for the list 4,5,6,9. It is 0 if the list starts with a name.
+     */
     private static int risingPrefix(List<String> values) {
         if (!values.get(0).matches(NUMBER)) {
             return 0;
@@ -96,9 +103,12 @@ final class Ranges {
     }
 
     /**
-     * Describes a set of cases as a few Cartesian products, such as {@code to=33..47 n=1,15}. It groups the cases by
-     * the value of the first variable, and describes the other variables of each group recursively. Groups with the
-     * same description are merged. So {@code a=1 n=5} and {@code a=2 n=5} become {@code a=1,2 n=5}.
+     * Describes combinations of values briefly. A litmus test has variables, and a <em>case</em> gives each variable
+     * one value. Each returned string stands for all combinations of the values that it lists, a Cartesian product. For
+     * example, the cases {@code a=1 n=5} and {@code a=2 n=5} become {@code a=1,2 n=5}.
+     *
+     * <p>The method groups the cases by the value of the first variable, and describes the other variables of each
+     * group recursively. Groups with the same description are merged.
      *
      * @param cases for each case, the value of each variable
      */

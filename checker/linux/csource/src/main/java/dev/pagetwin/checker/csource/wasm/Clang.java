@@ -27,14 +27,15 @@ public record Clang(Path clang, Path linker) {
     /**
      * Finds a clang with a matching wasm-ld.
      *
-     * @throws SourceException if the path has none of version 19 or later
+     * @throws SourceException if the PATH has no clang of version 19 or later with a wasm-ld
      */
     public static Clang find() throws SourceException {
         for (String version : VERSION_SUFFIXES) {
             Path clang = Subprocess.findOnPath("clang" + version);
             Path linker = Subprocess.findOnPath("wasm-ld" + version);
-            // A program without a version suffix may be too old, so it is asked for its version.
-            if (clang != null && linker != null && (!version.isEmpty() || isSupported(clang))) {
+            // Every suffix names a supported version. A clang without a suffix may be too old, so ask for its version.
+            boolean hasSuffix = !version.isEmpty();
+            if (clang != null && linker != null && (hasSuffix || isSupported(clang))) {
                 return new Clang(clang, linker);
             }
         }
@@ -53,21 +54,22 @@ public record Clang(Path clang, Path linker) {
      * Compiles one file.
      *
      * @param source the path, as diagnostics should show it
-     * @param probes inserts the line probes, which are calls that record each source line that runs; null for none
+     * @param probes adds a call to each source line, which records that the line has run; null to add no calls
      * @param object the output file; intermediate files go in the same directory
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
     public void compile(Path source, List<String> options, @Nullable LineProbes probes, Path object)
             throws SourceException {
-        compile(source, source, options, probes, object);
+        compile(source, /* original= */ source, options, probes, object);
     }
 
     /**
      * Compiles a file that was generated from a C file. If {@code probes} is given, this takes three steps: compile to
-     * assembly, insert the line probes into the assembly, and assemble it.
+     * assembly, let {@code probes} insert its calls into the assembly, and assemble the result.
      *
-     * @param source a copy of the C file with coverage probes, or IR written by {@link #compileToIr}
-     * @param original the original C file
+     * @param source the generated file: a copy of the C file that is instrumented for coverage, or LLVM IR from
+     *     {@link #compileToIr}
+     * @param original the C file, whose lines {@code probes} records
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
     public void compile(Path source, Path original, List<String> options, @Nullable LineProbes probes, Path object)
@@ -113,6 +115,7 @@ public record Clang(Path clang, Path linker) {
     /**
      * The preprocessed text of a file, with its {@code #define} lines.
      *
+     * @param scratch a directory for temporary files
      * @throws SourceException if preprocessing fails
      */
     public String preprocess(Path source, List<String> options, Path scratch) throws SourceException, IOException {
@@ -123,7 +126,9 @@ public record Clang(Path clang, Path linker) {
         return Files.readString(output);
     }
 
-    /** All errors in a file, and a warning for each call of an undeclared function. */
+    /**
+     * The lines of clang's diagnostics for a file: all errors, and a warning for each call of an undeclared function.
+     */
     public List<String> diagnostics(Path source, List<String> options, Path scratch) {
         List<String> command = new ArrayList<>(List.of(clang.toString()));
         command.addAll(options);

@@ -7,14 +7,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Inserts a probe for each source line into clang's WebAssembly assembly. A probe is a call of {@code pt_at(number)}.
+ * Instruments C code, so that pagetwin can tell which source lines run. It inserts a <em>probe</em>, a call of
+ * {@code pt_at(number)}, for each line into the WebAssembly assembly that clang has produced.
  *
- * <p>The probes record the current line, so that a crash has a location despite optimisation. They also mark the lines
- * that ran, and count down a step limit that stops infinite loops. The lines of all files are numbered consecutively
- * from 1.
+ * <p>The number identifies the line. The lines of all files are numbered consecutively from 1: if the first file has
+ * 100 lines, line 1 of the second file has the number 101. A probe does three things:
+ *
+ * <ul>
+ *   <li>It stores its number in {@code pt_line}, so that a crash has a location even in optimised code.
+ *   <li>It marks its line as executed in the array {@code pt_ran}.
+ *   <li>It counts one <em>step</em> off {@code pt_steps}, and traps at 0. This stops infinite loops.
+ * </ul>
  */
 public final class LineProbes {
-    /** The limit on lines and loop iterations per call into C. */
+    /** The most steps (executed lines and loop iterations) that one call from Java into C may take. */
     public static final int STEP_LIMIT = 100_000;
 
     /** The directive {@code .file NUMBER "DIRECTORY" "NAME"}, which numbers a source file. */
@@ -25,13 +31,16 @@ public final class LineProbes {
     private static final Pattern INSTRUCTION = Pattern.compile("\\t[a-z].*");
     private static final Pattern LOOP = Pattern.compile("\\tloop\\b.*");
 
-    /** Debug information refers to the stack pointer, but clang declares its type only if code uses it. */
+    /**
+     * Goes before the assembly. It declares {@code pt_at} and the stack pointer. The debug information always refers to
+     * the stack pointer, but clang declares it only if the code uses it.
+     */
     private static final String DECLARATIONS = "\t.functype\tpt_at (i32) -> ()\n\t.globaltype\t__stack_pointer, i32\n";
 
-    /** The probe that counts a step, but belongs to no line. */
+    /** The number of a probe that only counts a step, and records no line. */
     private static final int NO_LINE = 0;
 
-    /** Stands for no probe at all. */
+    /** In place of a probe number: there is no probe to insert. */
     private static final int NO_PROBE = -1;
 
     private final List<String> fileNames = new ArrayList<>();
@@ -39,12 +48,15 @@ public final class LineProbes {
     private final List<Integer> firstProbes = new ArrayList<>(List.of(1));
 
     /**
-     * The C source of the probe runtime. Compile it uninstrumented and link it last, so that its globals follow the
-     * user's. Probe 0 counts a step without recording a line.
+     * The C source of the functions that the probes call. Compile it without probes, and link it last, so that its
+     * globals follow the user's.
      *
-     * @param blocks the number of basic blocks with a coverage probe ({@code pt_enter}). Each of these probes calls
-     *     Java ({@code pt_called}) until Java has counted the block. Their flags follow the line flags in
-     *     {@code pt_ran}
+     * <p>The source also has {@code pt_enter(id)}, which is for coverage. Another class inserts a call of it at the
+     * start of each basic block. It reports the block to Java by calling {@code pt_called}. Once Java has answered that
+     * the block is counted, a flag prevents further reports. These flags are in {@code pt_ran}, after those of the
+     * lines.
+     *
+     * @param blocks the number of basic blocks that call {@code pt_enter}
      */
     public String runtimeSource(int blocks) {
         return """
@@ -78,11 +90,16 @@ public final class LineProbes {
 
     /** A probe's location, such as {@code mteswap.c:57}; empty for {@link #NO_LINE}. */
     public String locationOf(int number) {
+        // Find the last file that starts at or before this number.
         int file = fileNames.size() - 1;
         while (file >= 0 && firstProbes.get(file) > number) {
             file--;
         }
-        return file < 0 || number == NO_LINE ? "" : fileNames.get(file) + ":" + (number - firstProbes.get(file) + 1);
+        if (file < 0 || number == NO_LINE) {
+            return "";
+        }
+        int lineInFile = number - firstProbes.get(file) + 1;
+        return fileNames.get(file) + ":" + lineInFile;
     }
 
     /**
@@ -99,6 +116,7 @@ public final class LineProbes {
         StringBuilder marked = new StringBuilder(DECLARATIONS);
         // The number that the assembly gives to the C file; empty until its .file directive is seen.
         String fileNumber = "";
+        // The probe number of the C line that the assembly is in.
         int currentProbe = NO_LINE;
         // The probe to insert before the next instruction.
         int pendingProbe = NO_PROBE;
@@ -108,7 +126,7 @@ public final class LineProbes {
             if (file.matches() && isSameFile(source, file)) {
                 fileNumber = String.valueOf(file.group(1));
             } else if (loc.matches() && fileNumber.equals(loc.group(1)) && !"0".equals(loc.group(2))) {
-                // A line of the C file. Line 0, which was excluded above, marks code without a source line.
+                // The next instructions belong to a line of the C file. (Line 0 would mean that they have no line.)
                 int probe = probeOfFirstLine + Integer.parseInt(String.valueOf(loc.group(2))) - 1;
                 if (probe != currentProbe) {
                     pendingProbe = probe;

@@ -21,9 +21,12 @@ import run.endive.wasm.types.MemoryLimits;
  * A sandbox: one running instance of a {@link WasmModule}. The C code in it can access only its own memory and the
  * imports that it is given. Not thread-safe.
  *
- * <p>Java calls C through an {@link Export}, and C calls Java through an {@link ImportHandler}. A module may have
- * {@link LineProbes}: inserted code that counts and marks each source line that runs. With these probes, each call gets
- * a limit on its <em>steps</em> (executed lines), and a crash becomes a {@link Trap} that names the source line.
+ * <p>Java calls C through an {@link Export}, and C calls Java through an {@link ImportHandler}.
+ *
+ * <p>A module may be compiled with {@link LineProbes}: inserted code that runs at each source line. With these probes,
+ * a crash becomes a {@link Trap} that names the source line. Each call also gets a limit on its <em>steps</em>
+ * (executed lines). The probes keep their state in three C variables: {@code pt_steps} counts the remaining steps down,
+ * {@code pt_line} is the current line, and {@code pt_ran} has a byte for each line, which is set when the line runs.
  */
 public final class WasmInstance {
     /** The Java implementation of a function that C imports. */
@@ -52,19 +55,19 @@ public final class WasmInstance {
 
     private static final long[] NO_RESULT = {};
 
-    /** The address of the probes' variables in a module without line probes. */
+    /** Takes the place of an address if the module has no line probes. */
     private static final int NO_PROBES = 0;
 
     private final WasmModule code;
     private final Instance instance;
     /** The C stack pointer; null if the module does not export one. */
     private final @Nullable GlobalInstance stackPointer;
-    /** The address of the probes' variable that counts the remaining steps down, or {@link #NO_PROBES}. */
+    /** The address of {@code pt_steps}, or {@link #NO_PROBES}. */
     private final int stepsAddress;
 
-    /** The address of the probes' variable that holds the number of the current line, or {@link #NO_PROBES}. */
+    /** The address of {@code pt_line}, or {@link #NO_PROBES}. */
     private final int lineAddress;
-    /** The set that receives the numbers of the executed lines, or null. */
+    /** The set that receives the numbers of the executed lines; null while tracing is off. */
     private @Nullable BitSet trace;
 
     private boolean inspecting;
@@ -129,8 +132,8 @@ public final class WasmInstance {
     }
 
     /**
-     * Looks up an exported C function. Calls may nest: Java may call the function from an import handler, or while it
-     * handles a memory access of an outer call.
+     * Looks up an exported C function. Calls may nest: while C code is running, it may call an import or access memory
+     * that Java implements, and that Java code may call C again.
      */
     public Export export(String name) {
         ExportFunction function = instance.export(name);
@@ -154,11 +157,13 @@ public final class WasmInstance {
         } catch (WasmEngineException e) {
             throw toTrap(e);
         } catch (Trap e) {
-            // The trap of a nested call has been through toTrap, and has its line already.
+            // A Trap comes from Java code that C has called. If that code made a nested call into C, toTrap() has
+            // already added the source line. Such a Trap has the original failure as its cause.
             boolean hasLine = e.getCause() instanceof Trap || e.getCause() instanceof WasmEngineException;
             throw hasLine ? e : toTrap(e);
         } catch (Unsupported e) {
-            // The C code has done something that is not modelled. toTrap() is used only to add the source line.
+            // The C code has used a kernel feature that pagetwin does not model. Borrow the message of a Trap, because
+            // it includes the source line.
             throw new Unsupported(List.of(
                     String.valueOf(toTrap(e).getMessage()),
                     "INCONCLUSIVE: this is a limit of pagetwin's stubs, and may be valid in the kernel"));
@@ -187,7 +192,8 @@ public final class WasmInstance {
     }
 
     /**
-     * Runs calls that only read the C code's state for the checker. They are left out of the trace and the coverage.
+     * Runs calls with which pagetwin itself reads the state of the C code. The lines that they execute are not traced,
+     * and do not count for coverage.
      */
     public void inspect(Runnable calls) {
         BitSet previous = traceLinesInto(null);
@@ -209,7 +215,7 @@ public final class WasmInstance {
         return stepsAddress != NO_PROBES;
     }
 
-    /** Clears {@code pt_ran}, the C array in which each probe sets a byte when its line runs. */
+    /** Clears the lines' bytes in {@code pt_ran}. */
     private void clearExecutedLines() {
         int flagsAddress = addressOf("pt_ran");
         memory().fill((byte) 0, flagsAddress, flagsAddress + lineCount());
@@ -225,6 +231,7 @@ public final class WasmInstance {
         BitSet executedLines = trace;
         if (executedLines != null) {
             byte[] lineFlags = memory().readBytes(addressOf("pt_ran"), lineCount());
+            // Lines are numbered from 1.
             for (int i = 1; i < lineFlags.length; i++) {
                 if (lineFlags[i] != 0) {
                     executedLines.set(i);

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.csource.wasm;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -15,20 +14,26 @@ import run.endive.wasm.Parser;
 import run.endive.wasm.types.FunctionImport;
 import run.endive.wasm.types.FunctionType;
 
-/** A WebAssembly module, translated to Java bytecode once. Any thread may instantiate it. */
+/**
+ * Holds C code that was compiled to WebAssembly, ready to run in the JVM. The engine, Endive, translates the module to
+ * Java bytecode once. After that, any thread may create a {@link WasmInstance} of it.
+ */
 public final class WasmModule {
     /** The name of the Java method that a WebAssembly function was translated to. The group is the function's index. */
-    private static final Pattern TRANSLATED = Pattern.compile("func_(\\d+)");
+    private static final Pattern TRANSLATED_METHOD = Pattern.compile("func_(\\d+)");
 
     private final run.endive.wasm.WasmModule module;
+    /** Gives an instance its {@link Machine}, which is the engine's name for the translated code. */
     private final Function<Instance, Machine> machine;
+
     private final @Nullable LineProbes lineProbes;
 
     /**
      * Loads a module.
      *
      * @param wasm the output of wasm-ld
-     * @param lines its line probes, or null if not instrumented
+     * @param lines describes the calls that were inserted into the code to record each executed source line; null if
+     *     none were inserted
      */
     public WasmModule(byte[] wasm, @Nullable LineProbes lines) {
         this.module = Parser.parse(wasm);
@@ -53,14 +58,14 @@ public final class WasmModule {
     record Import(String module, String name, FunctionType type) {}
 
     List<Import> imports() {
-        List<Import> asked = new ArrayList<>();
+        List<Import> functions = new ArrayList<>();
         for (int i = 0; i < module.importSection().importCount(); i++) {
             if (module.importSection().getImport(i) instanceof FunctionImport imported) {
-                asked.add(new Import(
+                functions.add(new Import(
                         imported.module(), imported.name(), module.typeSection().getType(imported.typeIndex())));
             }
         }
-        return asked;
+        return functions;
     }
 
     /** The names of the imported functions. */
@@ -78,20 +83,29 @@ public final class WasmModule {
         return false;
     }
 
-    /** The C call stack of an exception, innermost first. pagetwin's own functions start with {@code pt_}. */
+    /**
+     * The names of the C functions in the stack trace of an exception, innermost first, each only once. Imports are
+     * left out, and so are pagetwin's own C functions, whose names start with {@code pt_}.
+     */
     List<String> callStackOf(Throwable thrown) {
-        return Arrays.stream(thrown.getStackTrace())
-                .map(frame -> TRANSLATED.matcher(frame.getMethodName()))
+        List<Integer> functionIndexes = Arrays.stream(thrown.getStackTrace())
+                .map(frame -> TRANSLATED_METHOD.matcher(frame.getMethodName()))
                 .filter(Matcher::matches)
                 .map(matcher -> Integer.parseInt(String.valueOf(matcher.group(1))))
                 .distinct()
-                .filter(number -> number >= module.importSection().importCount())
-                .map(number -> module.nameSection() == null
-                        ? null
-                        : module.nameSection().nameOfFunction(number))
-                .filter(Objects::nonNull)
-                .map(String::valueOf)
-                .filter(name -> !name.startsWith("pt_"))
                 .toList();
+        List<String> names = new ArrayList<>();
+        for (int index : functionIndexes) {
+            // WebAssembly gives the lowest function indexes to the imports.
+            boolean isImport = index < module.importSection().importCount();
+            if (isImport || module.nameSection() == null) {
+                continue;
+            }
+            String name = module.nameSection().nameOfFunction(index);
+            if (name != null && !name.startsWith("pt_")) {
+                names.add(name);
+            }
+        }
+        return List.copyOf(names);
     }
 }

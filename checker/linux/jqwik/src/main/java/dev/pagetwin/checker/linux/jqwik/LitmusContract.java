@@ -18,8 +18,12 @@ import org.apiguardian.api.API;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A base class that runs litmus tests on a design, as {@code pagetwin linux run --design} does: extend it and implement
- * {@link #design}. If the design diverges, the counterexample file and its HTML report are written to {@link #reports}.
+ * A base class for running litmus tests on a design from jqwik, as {@code pagetwin linux run --design} does on the
+ * command line. Extend it, and implement {@link #design}.
+ *
+ * <p>A litmus test is a file with a short list of system calls, and with assertions about their results. A design is
+ * your own Java class, which replaces a part of pagetwin's implementation, such as the code that saves tags. If the
+ * design departs from the specification, a counterexample file and its HTML report are written to {@link #reports}.
  */
 @API(status = API.Status.MAINTAINED, since = "4.0")
 public abstract class LitmusContract implements RunsLitmusTests {
@@ -41,16 +45,20 @@ public abstract class LitmusContract implements RunsLitmusTests {
         return JunitCheck.DEFAULT_REPORTS;
     }
 
-    /** Whether the design also fails where it keeps its promises, but differs from the reference; by default not. */
+    /**
+     * Whether the design must behave exactly like pagetwin's own implementation. By default it need not: it must only
+     * keep the rules for all designs, such as that no tag is lost.
+     */
     protected boolean strict() {
         return false;
     }
 
     /**
-     * The design passes the litmus tests, and their claims hold. A test that the model cannot run is counted as
+     * Runs the litmus tests on the design, and checks their assertions. A test that the model cannot run is counted as
      * skipped.
      *
-     * @throws AssertionError if a test fails, its {@code assume} lines leave no run, or the directory has no test
+     * @throws AssertionError if a test fails, if no run of a test meets its preconditions (its {@code assume} lines),
+     *     or if the directory has no test
      * @throws TestAbortedException if all tests are skipped, or a limit of pagetwin leaves a test inconclusive
      * @throws IOException if the directory cannot be read
      * @throws BadInput if a test cannot be read, or has a mistake
@@ -60,9 +68,9 @@ public abstract class LitmusContract implements RunsLitmusTests {
         List<Path> files = JunitCheck.files(litmusTests(), List.of(Litmus.EXTENSION));
         Design design = LockstepChains.load(design(), parameters());
         Compare compare = strict() ? Compare.STATE : Compare.REFINEMENT;
-        LitmusDesigns.DesignUnderTest judged = new LitmusDesigns.DesignUnderTest(design.name(), design, compare);
-        JunitCheck check = new JunitCheck(TEST, reports());
-        check.run(context -> new LitmusDesigns(List.of(judged), check, context)
+        LitmusDesigns.DesignUnderTest underTest = new LitmusDesigns.DesignUnderTest(design.name(), design, compare);
+        JunitCheck check = new JunitCheck(TEST, reports()); // TEST is the name of this method
+        check.run(context -> new LitmusDesigns(List.of(underTest), check, context)
                 .run(files.stream().map(LitmusFiles::read).toList()));
     }
 
