@@ -18,18 +18,18 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The outcome of one run of a litmus test: the facts that its calls have shown. A {@link Fact} is a named value, such
- * as {@code result=0} or {@code tag=5}. Costs and counters ({@link CallMeasure}) are among the facts only if the test
- * asks for them.
+ * The outcome of one run of a litmus test, which is a short program of system calls and memory accesses. The outcome
+ * consists of the facts that these calls have shown. A {@link Fact} is a named value, such as {@code result=0} or
+ * {@code tag=5}. Costs and counters ({@link CallMeasure}) are among the facts only if the test asks for them.
  *
  * @param factsByCall for each call, a map from the name of a fact to its values. A fact has one value for each page or
- *     granule, or a single value if all are equal
+ *     granule (the 16 bytes that share a tag), or a single value if all are equal
  */
 public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
     /** The names of the facts for what a call returns, and for the signal that an access gets. */
     public static final String RESULT = "result", SIGNAL = "signal";
 
-    /** The values of a fact that is one bit. */
+    /** The values of a boolean fact. */
     public static final String YES = "yes", NO = "no";
 
     /** The placeholder for a missing value: the data or tag of an access that faulted, or a fact that a call lacks. */
@@ -45,8 +45,8 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
     public static final List<String> SIGNALS = List.of("none", "SIGSEGV", "SIGBUS", "SEGV_MTESERR", "error");
 
     /**
-     * The facts that {@code observe} has for each page: first the PTE's bits, then the pagemap entry's bits, then the
-     * state of the physical page.
+     * The facts that the call {@code observe} reports for a page: first the PTE's bits, then the pagemap entry's bits,
+     * then the state of the physical page.
      */
     public static final List<String> PAGE_FACTS = List.of("""
             valid non-present user read-only young write cont sw-dirty special block
@@ -56,22 +56,28 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
             """.split("\\s+"));
 
     /**
-     * The names of the facts of a page's swap slot. A real kernel reports them only if the test mentions one of them.
+     * The names of the facts about a page's swap slot. A real kernel reports them only if the test names at least one.
      */
     public static final String SAVED_TAGS = "saved-tags", SWAP_COUNT = "swap-count";
 
-    /** The names of the facts that a call shows even if the test does not ask for them. A killed call shows none. */
+    /**
+     * The names of the facts that a call shows even if the test does not ask for them. Empty if the process is killed
+     * during the call.
+     */
     public static List<String> factNamesShownBy(Call call) {
         List<String> names = new ArrayList<>(List.of(RESULT));
+        // By default, an observe call reports sample pages. With view=each it reports every page. Its other views
+        // report on the process, the system or the file, and have no facts about pages.
+        boolean observesEachPage = call.is(Arg.VIEW, "each");
+        boolean observesSamplePages = call.type() == CallType.OBSERVE && !call.has(Arg.VIEW);
         if (call.type().isMemoryAccess()) {
             names.add(SIGNAL);
             fieldsReadBy(call).forEach(field -> names.add(Output.lowerCaseName(field)));
-        } else if (call.is(Arg.VIEW, "each") || call.type() == CallType.OBSERVE && !call.has(Arg.VIEW)) {
-            // This is an observe of pages, and not of the process, the system or the file.
+        } else if (observesEachPage || observesSamplePages) {
             names.addAll(PAGE_FACTS);
             names.addAll(List.of(SAVED_TAGS, SWAP_COUNT));
         }
-        if (call.is(Arg.VIEW, "each")) {
+        if (observesEachPage) {
             names.add(ORDER);
         }
         return call.has(Arg.KILL) ? List.of() : names;

@@ -21,15 +21,18 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The cases of a litmus test that one kernel or design can run, with sentences that tell the user about the others.
+ * The cases of a litmus test that one kernel or design can run, with messages that tell the user about the other cases.
  *
- * <p>There are two ways not to run. A case as the user wrote it is <em>skipped</em>. A case that only an {@code any}
- * line has produced is <em>left out</em>, while the rest of its family (the cases with the same values of the
- * variables) still runs.
+ * <p>A test has one <em>case</em> for each combination of the values of its variables. The test may also have a line
+ * {@code any}, which stands for every possible call. Each case as the user wrote it then gives further cases, with
+ * calls inserted at that line. The case as written and these further cases are a <em>family</em>.
+ *
+ * <p>If the case as written cannot run, its whole family is <em>skipped</em>. If a case with inserted calls cannot run,
+ * only that case is <em>left out</em>.
  *
  * @param test the test with only the runnable cases
- * @param skipped a statement for each reason why cases that the user has written are skipped
- * @param leftOut statements on the calls that {@code any} (a line that stands for every possible call) did not try
+ * @param skipped a message for each reason why families are skipped
+ * @param leftOut messages that name the calls that were not tried at the {@code any} line
  */
 public record RunnableCases(Litmus test, List<String> skipped, List<String> leftOut) {
     /**
@@ -52,12 +55,13 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
 
     private static RunnableCases select(Litmus wholeTest, Function<Litmus.Case, @Nullable String> whySkipped) {
         List<Litmus.Case> runnable = new ArrayList<>();
-        // A family is identified by the values of its variables.
+        // The key of a family is a map from each variable to its value.
         Map<Map<String, String>, String> reasonByFamily = new HashMap<>();
         Set<Map<String, String>> skippedAsWritten = new HashSet<>();
         for (Litmus.Case testCase : wholeTest.cases()) {
-            // If the program as the user wrote it is skipped, skip its whole family. Otherwise, "any" could insert an
-            // exit before the unsupported call. That case would run and PASS without testing anything.
+            // The case as written comes first in its family. If it cannot run, skip the rest of the family too.
+            // Otherwise, "any" could insert an exit before the unsupported call, and that case would PASS without
+            // testing anything.
             if (skippedAsWritten.contains(testCase.valueByVariable())) {
                 continue;
             }
@@ -80,7 +84,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
                 test, skipped, test.hasAnyLine() ? describeLeftOut(wholeTest.cases(), runnable) : List.of());
     }
 
-    /** One statement for each distinct reason, with the number of families that it stops. */
+    /** One message for each distinct reason, with the number of families that are skipped for that reason. */
     private static List<String> describeSkippedFamilies(Collection<String> reasonOfEachFamily) {
         Set<String> sortedReasons = new TreeSet<>(reasonOfEachFamily);
         return sortedReasons.stream()
@@ -88,12 +92,12 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
                 .toList();
     }
 
-    /** All statements on what does not run. */
+    /** All messages about the cases that do not run. */
     public List<String> statements() {
         return Stream.concat(skipped.stream(), leftOut.stream()).toList();
     }
 
-    /** What the last line of a run says about the cases that do not run. */
+    /** Short phrases about the cases that do not run, for the last line of the command's output. */
     public List<String> caveats() {
         List<String> caveats = new ArrayList<>();
         if (!skipped.isEmpty()) {
@@ -110,12 +114,14 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
     }
 
     /**
-     * Names the calls that {@code any} did not try: the calls that this kernel or design cannot run, and the calls that
-     * do not apply in the state at the {@code any} line.
+     * Returns up to two messages about the calls that were not tried at the {@code any} line. The first names the calls
+     * that this kernel or design cannot run. The second names the types of call that no case has inserted, because they
+     * do not apply in the state at that line.
      */
     private static List<String> describeLeftOut(List<Litmus.Case> allCases, List<Litmus.Case> runnable) {
         Set<Call> callsRun = chosenCalls(runnable);
         Set<CallType> typesRun = callsRun.stream().map(Call::type).collect(Collectors.toSet());
+        // Start with all types that "any" can insert. The loop removes the types that some case has inserted.
         Set<CallType> typesNeverChosen = EnumSet.allOf(CallType.class);
         typesNeverChosen.removeAll(AnyCalls.TYPES_NEVER_TRIED);
         Set<String> callsThatCannotRun = new LinkedHashSet<>();
@@ -140,6 +146,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         return statements;
     }
 
+    /** The calls that these cases insert at the {@code any} line. */
     private static Set<Call> chosenCalls(List<Litmus.Case> cases) {
         Set<Call> calls = new LinkedHashSet<>();
         cases.forEach(testCase -> calls.addAll(testCase.anyChoice().chosenCalls()));

@@ -19,16 +19,22 @@ public record Sizes(int pageSize) {
     /** The page sizes of arm64. */
     static final List<Sizes> ALL = List.of(new Sizes(4 << 10), new Sizes(16 << 10), new Sizes(64 << 10));
 
-    /** Splits a sum before each sign that follows an operand: {@code +2*cont-1} into {@code +2*cont} and {@code -1}. */
+    /**
+     * Splits a sum into its terms: {@code +2*cont-1} into {@code +2*cont} and {@code -1}. Matches the empty position
+     * between an operand and a following sign.
+     */
     private static final String BEFORE_TERM = "(?<=\\w)(?=[-+])";
 
-    /** Splits a product before each operator. */
+    /** Splits a product before each operator: {@code *3*pmd/2} into {@code *3}, {@code *pmd} and {@code /2}. */
     private static final String BEFORE_FACTOR = "(?=[*/])";
 
     /** Matches {@code 12}, {@code cont} or {@code -pmd}. */
     private static final String OPERAND = "-?(\\d{1,9}|cont|pmd)";
 
-    /** An innermost pair of brackets, as in {@code 2*(cont-1)} but not {@code 2(cont)}. Group 1 is its content. */
+    /**
+     * Matches an innermost pair of brackets, as in {@code 2*(cont-1)}. Group 1 is its content. The lookbehind and the
+     * lookahead reject brackets that touch an operand or another pair without an operator, as in {@code 2(cont)}.
+     */
     private static final Pattern BRACKETS = Pattern.compile("(?<![\\w)])\\(([\\w+*/-]+)\\)(?![\\w(])");
 
     /** Operands that are joined by operators, without brackets, such as {@code 2*cont-1}. */
@@ -38,23 +44,26 @@ public record Sizes(int pageSize) {
     private static final Pattern VALUE_IN_LIST = Pattern.compile("[^,.]+");
 
     /**
-     * Returns the value of an expression. Any other text stays as it is.
+     * Returns the value of an expression: {@code "2*cont"} gives {@code "32"} with 4K pages. Text that is not an
+     * expression is returned unchanged.
      *
      * @throws IllegalArgumentException if it divides by 0, or overflows
      */
     String evaluateAsPages(String text) {
         // Replace the brackets by their values, from the inside out.
-        String flat = text;
-        for (Matcher inner = BRACKETS.matcher(flat); inner.find(); inner.reset(flat)) {
-            flat = inner.replaceAll(found -> evaluateAsPages(String.valueOf(found.group(1))));
+        String withoutBrackets = text;
+        Matcher brackets = BRACKETS.matcher(withoutBrackets);
+        while (brackets.find()) {
+            withoutBrackets = brackets.replaceAll(found -> evaluateAsPages(String.valueOf(found.group(1))));
+            brackets.reset(withoutBrackets);
         }
-        if (!EXPRESSION.matcher(flat).matches()) {
+        if (!EXPRESSION.matcher(withoutBrackets).matches()) {
             return text;
         }
         try {
             int sum = 0;
             // With a leading "+", every term begins with its sign.
-            for (String term : ("+" + flat).split(BEFORE_TERM)) {
+            for (String term : ("+" + withoutBrackets).split(BEFORE_TERM)) {
                 int product = evaluateProduct(term.substring(1));
                 sum = Math.addExact(sum, term.startsWith("-") ? -product : product);
             }
@@ -73,7 +82,8 @@ public record Sizes(int pageSize) {
     String evaluateAsOrder(String text) {
         String value = evaluateAsPages(text);
         boolean namesSize = text.contains("cont") || text.contains("pmd");
-        if (value.equals(text) || !namesSize) {
+        boolean isUnchanged = value.equals(text); // a plain number, or not an expression
+        if (isUnchanged || !namesSize) {
             return value;
         }
         int pages = Integer.parseInt(value);
@@ -84,14 +94,14 @@ public record Sizes(int pageSize) {
     }
 
     /**
-     * Puts brackets around a variable's value if needed, so that {@code 2*$n} with {@code n=cont-1} becomes
-     * {@code 2*(cont-1)}.
+     * Prepares the value of a test's variable for use inside an expression, by putting brackets around it if needed. So
+     * {@code 2*$n} with {@code n=cont-1} becomes {@code 2*(cont-1)}.
      */
     static String asOperand(String value) {
         return EXPRESSION.matcher(value).matches() && !value.matches(OPERAND) ? "(" + value + ")" : value;
     }
 
-    /** Returns a list such as {@code 1,cont..2*cont} with numbers at the ends of its ranges. */
+    /** Evaluates the ends of each range in a list. With 4K pages, {@code 1,cont..2*cont} becomes {@code 1,16..32}. */
     String withNumericRanges(String list) {
         return Stream.of(list.split(",", -1))
                 .map(part -> part.contains("..") ? mapValues(part, this::evaluateAsPages) : part)
@@ -131,7 +141,7 @@ public record Sizes(int pageSize) {
 
     private int evaluateOperand(String text) {
         return switch (text) {
-            case "cont" -> ContpteRule.blockSize(pageShift(), pageShift());
+            case "cont" -> ContpteRule.blockSize(/* pageBits= */ pageShift(), /* shift= */ pageShift());
             case "pmd" -> pageSize / Long.BYTES; // a page table is one page of 8-byte entries
             default -> text.startsWith("-") ? -evaluateOperand(text.substring(1)) : Integer.parseInt(text);
         };

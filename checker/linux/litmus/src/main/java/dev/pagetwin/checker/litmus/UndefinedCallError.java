@@ -11,12 +11,12 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /**
- * Builds the error for a call of a litmus test whose effect the specification does not define. {@link CaseBuilder}
- * throws it.
+ * Builds the error message for a litmus test that has an undefined call. A call is undefined if the specification
+ * cannot predict its effect in the state before it. {@link CaseBuilder} throws the error.
  *
- * <p>The error suggests remedies, in the form "CALL needs ARGUMENT=VALUE in line 1". A remedy is one changed argument
- * that would make the whole program defined. That argument may belong to the call itself, to an earlier call, or to the
- * setup.
+ * <p>The message suggests remedies, in the form "CALL needs ARGUMENT=VALUE in line 1". A remedy is a change to one
+ * argument, after which no call of the program is undefined. That argument may belong to the undefined call, to an
+ * earlier call, or to the test's {@code setup} line.
  */
 final class UndefinedCallError {
     /** How many calls before an undefined call are searched for an argument that would make it defined. */
@@ -30,6 +30,7 @@ final class UndefinedCallError {
      * @param lineOfCall gives the line of the test for the index of a call
      */
     static BadInput atLastCall(Program written, IntFunction<LitmusWord> lineOfCall) {
+        // Search for remedies with all calls running one after the other.
         Program program = Variant.withoutRaces(written);
         int last = program.calls().size() - 1;
         List<String> remedies = new ArrayList<>();
@@ -52,15 +53,15 @@ final class UndefinedCallError {
     }
 
     /**
-     * Finds the arguments of a call that can make the program defined. It tries every named value of every argument,
-     * and returns the first working value of each argument as {@code name=value}.
+     * Finds the remedies among the arguments of one call, each as {@code name=value}. Only arguments whose values are
+     * words, such as {@code yes} and {@code no}, are tried. For each argument, the first value that works is returned.
      *
-     * @param programWith puts an edited call into the program
+     * @param programWith returns the program with an edited call in place of {@code call}
      */
     private static List<String> remediesIn(Call call, Function<Call, Program> programWith) {
         List<String> arguments = new ArrayList<>();
         for (Arg arg : call.type().args()) {
-            // Arguments that every call takes are not offered as remedies.
+            // Arguments that every call takes, such as the calling process, are not offered as remedies.
             if (Arg.COMMON.contains(arg)) {
                 continue;
             }

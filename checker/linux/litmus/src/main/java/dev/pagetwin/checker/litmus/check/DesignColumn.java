@@ -23,19 +23,17 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The runs of a litmus test on one design, as a {@link Column} of the outcome table. A design is an implementation that
- * runs on pagetwin's model.
- *
- * <p>{@link DesignResults} runs the cases. This class copies their runs into the table, except for the runs that break
- * an {@code assume} line of the test. {@link DesignVerdict} then judges the column, and {@link DesignNotes} describes
- * it.
+ * The runs of a litmus test on one design, as a {@link Column} of the table that shows the test's outcomes. A design is
+ * a Java implementation that runs on pagetwin's model, as opposed to a real kernel.
  *
  * <p>A test expands to <em>cases</em>, each with one program. For example, a line {@code any} in a test stands for
- * every possible call, and gives one case for each. A case can have many <em>runs</em>, since the model tries the
- * kernel's choices. The <em>outcome</em> of a run consists of <em>facts</em>, named values such as {@code tag=5}.
+ * every possible call, and gives one case for each. A case has one <em>run</em> for each path that Linux could take.
+ * The <em>outcome</em> of a run consists of <em>facts</em>, named values such as {@code tag=5}.
  *
- * <p>The input is a {@link CaseResult} for each case, which has a {@link CaseResult.Runs} for each outcome. The table's
- * form of the same data is a {@link CaseRuns} for each case, which has a {@link CaseRuns.Tally} for each outcome.
+ * <p>{@link DesignResults} runs the cases, and gives a {@link CaseResult} for each. This class converts each result to
+ * a {@link CaseRuns}, which is the form that the table needs. A test can state in {@code assume} lines which outcomes
+ * it is about, and the runs with other outcomes are left out. {@link DesignVerdict} then judges the column, and
+ * {@link DesignNotes} describes it.
  */
 public final class DesignColumn implements Column {
     /**
@@ -69,9 +67,9 @@ public final class DesignColumn implements Column {
     }
 
     /**
-     * Copies the results of a family, the cases that differ only in the calls chosen for {@code any}, into the table.
-     * Runs that break an {@code assume} line are left out. But if no run meets the assumptions, all runs are kept, so
-     * that the table shows why the test is inconclusive.
+     * Copies the results of a family into the table. A family is a set of cases that differ only in the calls chosen
+     * for {@code any}. Runs that break an {@code assume} line are left out. But if every run breaks such a line, all
+     * runs are kept, so that the table shows why the test is inconclusive.
      */
     private void addFamilyToTable(List<Litmus.Case> family) {
         Litmus test = test();
@@ -79,10 +77,10 @@ public final class DesignColumn implements Column {
         for (Litmus.Case testCase : family) {
             CaseResult result = results.resultOf(testCase);
             CaseRuns inTable = runsOf(testCase);
-            // On the model a case runs exactly as written, so all its runs have this one variant of the program.
+            // A real kernel may run a case with added or reordered calls. The model runs it exactly as written.
             Variant variant = Variant.exactly(testCase.program());
             result.outcomes().forEach((rawOutcome, runsWithOutcome) -> {
-                // The calls that replace an "any" line have shifted the numbers of the later calls.
+                // The calls inserted for "any" have shifted the later calls. Restore the numbers of the test's file.
                 RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(rawOutcome);
                 int count = runsWithOutcome.count();
                 if (appliesAssumptions && test.breaksAssumption(testCase, outcome)) {
@@ -120,8 +118,8 @@ public final class DesignColumn implements Column {
     }
 
     /**
-     * Returns the outcomes that the model allows for a case on a Linux release such as {@code 6.12}, whatever the test
-     * assumes.
+     * Returns the outcomes that the model allows for a case on a Linux release such as {@code 6.12}. The test's
+     * {@code assume} lines are ignored.
      */
     public List<RunOutcome> allowed(Litmus.Case testCase, String release) {
         List<RunOutcome> allowed = new ArrayList<>();
@@ -130,7 +128,7 @@ public final class DesignColumn implements Column {
             // Some runs are missing or have failed, so the full set of outcomes is unknown. The list stays empty.
             return allowed;
         }
-        // On a release that the model does not know, the outcomes of all known releases are allowed.
+        // If the model does not know this release, allow every outcome that occurs on some known release.
         boolean isKnownRelease = releases().contains(release);
         results.resultOf(testCase).outcomes().forEach((outcome, runs) -> {
             boolean occursOnRelease =
@@ -142,7 +140,7 @@ public final class DesignColumn implements Column {
         return allowed;
     }
 
-    /** Whether all releases have the outcome of these runs. The runs name a release only if it alone has it. */
+    /** Whether all releases have the outcome of these runs. Otherwise {@code runs.release()} names the only release. */
     private static boolean occursOnAllReleases(CaseResult.Runs runs) {
         return runs.release().isEmpty();
     }
@@ -154,8 +152,8 @@ public final class DesignColumn implements Column {
 
     /**
      * Describes each model limit that hides this fact in one of these cases. A {@link ModelLimit} is a known difference
-     * between the model and Linux. When a run meets a limit, the limit <em>hides</em> the facts that it affects: the
-     * outcome gives their values as unknown.
+     * between the model and Linux. If a run reaches a state in which the difference matters, the facts that it affects
+     * are <em>hidden</em>: the outcome gives their values as unknown.
      */
     @Override
     public List<String> modelLimitsHiding(String fact, List<Litmus.Case> cases) {
@@ -184,8 +182,8 @@ public final class DesignColumn implements Column {
     }
 
     /**
-     * Tells how this outcome comes about, by naming the operations of its shortest run. Returns an empty string if all
-     * runs of the case have the same outcome, since then there is nothing to tell apart.
+     * Tells how this outcome comes about, by naming the steps of its shortest run. Returns an empty string if all runs
+     * of the case have the same outcome, since then there is nothing to tell apart.
      */
     @Override
     public String describeRun(Litmus.Case testCase, RunOutcome outcome) {
@@ -201,7 +199,7 @@ public final class DesignColumn implements Column {
                 .orElse("");
     }
 
-    /** Gives a phrase such as "as Linux 6.12, the steps A, B", where A and B are the operations of one of the runs. */
+    /** Gives a phrase such as "as Linux 6.12, the steps mmap, fault", for the shortest of the runs (the witness). */
     private static String describeSteps(CaseResult.Runs runs) {
         String release = occursOnAllReleases(runs) ? "" : "as Linux " + runs.release() + ", ";
         return runs.witness().ops().stream()
@@ -219,6 +217,7 @@ public final class DesignColumn implements Column {
         return table(testCase -> true);
     }
 
+    /** Like {@link #table()}, with only the chosen cases. The table has no second column to compare with. */
     OutcomeTable<DesignColumn> table(Predicate<Litmus.Case> chosen) {
         Litmus test = test();
         List<Litmus.Case> shown = test.cases().stream()
@@ -234,7 +233,7 @@ public final class DesignColumn implements Column {
                 && !results.resultOf(testCase).outcomes().isEmpty();
     }
 
-    /** The first and shortest failure for each distinct reason. */
+    /** For each distinct reason why runs have failed, the shortest failure. */
     public List<DesignFailure> failures() {
         return results.failures();
     }

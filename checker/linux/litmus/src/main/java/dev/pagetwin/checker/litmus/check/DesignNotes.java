@@ -12,15 +12,20 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Writes the notes below the table of a litmus test on one design, which say what the runs have reached and left out. A
- * test passes even if it never reaches the situation that it was written for, so the user needs these notes to trust a
- * PASS.
+ * Writes the notes that are printed below the table of a litmus test's outcomes on one design. The notes say what the
+ * runs have reached and what they have left out. A test passes even if it never reaches the situation that it was
+ * written for, so the user needs these notes to trust a PASS.
+ *
+ * <p>A test has one <em>case</em> for each combination of its variables' values. A <em>fact</em> is a named value that
+ * a call shows, such as {@code tag=5}.
+ *
+ * @param column the runs of all cases on the design
  */
 record DesignNotes(DesignColumn column) {
-    /** The most unknown facts that the warning about a limit lists. */
+    /** The maximum number of facts that one of the {@link #limitWarnings} names. */
     private static final int MAX_FACTS_NAMED = 8;
 
-    /** The test's question, its table and the notes. */
+    /** The comment at the top of the test (its question), followed by the table and the notes. */
     List<String> withQuestionAndTable() {
         return Stream.of(column.test().questionLines(), column.table().lines(), lines())
                 .flatMap(List::stream)
@@ -34,12 +39,14 @@ record DesignNotes(DesignColumn column) {
             return List.of();
         }
         Set<String> statements = new LinkedHashSet<>(limitWarnings());
-        // For each "exists" claim that holds, describe the shortest run that satisfies it.
+        // An "exists" line of the test demands that some run has a certain outcome. Describe the shortest such run.
         statements.addAll(ClaimCheck.witnessesIn(table));
+        // With "fail-nth", a test makes allocations fail.
         long injectedRuns = column.results().injectedRuns();
         if (injectedRuns > 0) {
             statements.add("fail-nth injected " + Phrases.count(injectedRuns, "failure"));
         }
+        // With "assume", a test discards the runs whose outcomes it is not about.
         if (column.runsLeftOutByAssume() > 0) {
             statements.add("assume left out " + Phrases.count(column.runsLeftOutByAssume(), "run"));
         }
@@ -56,7 +63,10 @@ record DesignNotes(DesignColumn column) {
         return lines;
     }
 
-    /** A sentence for each limit of the model, a known difference from Linux, that has made facts unknown. */
+    /**
+     * A limit of the model is a known difference from Linux. If the difference matters in a run, the facts that it
+     * affects are reported as unknown. Returns one warning for each limit that has had this effect.
+     */
     private List<String> limitWarnings() {
         Litmus test = column.test();
         List<String> warnings = new ArrayList<>();
@@ -73,8 +83,8 @@ record DesignNotes(DesignColumn column) {
     }
 
     /**
-     * The notes that all cases of a family have, whatever calls were chosen for {@code any}. The note of a case says
-     * that a setting had no effect.
+     * Returns the notes that every case of a family has, such as "setup cpus=2 had no effect". A test's line
+     * {@code any} stands for every possible call. The cases of a family differ only in the calls chosen for that line.
      */
     private Set<String> notesCommonTo(List<Litmus.Case> family) {
         Set<String> common =

@@ -19,14 +19,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The raw results of all cases of a litmus test on one design, before the test's {@code assume} lines select the runs
- * for the table. {@link DesignColumn} builds the table from them.
+ * Runs all cases of a litmus test on one design, and holds their raw results. {@link DesignColumn} then selects from
+ * these results, and builds the table that the user sees.
  *
- * <p>A case, which is the test's program for one value of each variable, runs once for each path that Linux could take
- * through it. Its {@link CaseResult} sums up these runs. A {@link ModelLimit} is a known difference between the model
- * and Linux. A run that meets one reports some facts as unknown.
+ * <p>A <em>case</em> is the test's program with one value for each variable. It runs once for each path that Linux
+ * could take through it, and its {@link CaseResult} sums up these runs.
  *
- * @param runner the runner that has made the runs
+ * @param runner the runner that was used, for callers that want to run a case again
  * @param runnable the cases that the design can run, and the reasons for leaving out the others
  * @param resultsByCase the result of every case that was tried, including the skipped cases, by the case's key
  */
@@ -49,7 +48,8 @@ record DesignResults(CaseRunner runner, RunnableCases runnable, Map<Object, Case
                     name + String.format(Locale.ROOT, ", case %,d of %,d", resultsByCase.size() + 1, cases),
                     resultsByCase.size(),
                     cases);
-            // The final calls that read every page back are left out, since the runner checks all pages by itself.
+            // Some cases end with added calls that read every page back. Drop these calls, since the runner checks all
+            // pages by itself.
             CaseResult result = runner.run(test, testCase.withProgram(testCase.withoutReadBack()));
             resultsByCase.put(testCase.key(), result);
             return result.skipReason();
@@ -62,8 +62,8 @@ record DesignResults(CaseRunner runner, RunnableCases runnable, Map<Object, Case
     }
 
     /**
-     * The first failure for each distinct reason. The cases that an {@code any} line generates are sorted by their
-     * number of calls, so the first failure is also the shortest.
+     * The first failure for each distinct reason. Cases with fewer calls come first, so the first failure is also the
+     * shortest.
      */
     List<DesignFailure> failures() {
         Map<String, DesignFailure> byReason = new LinkedHashMap<>();
@@ -75,7 +75,11 @@ record DesignResults(CaseRunner runner, RunnableCases runnable, Map<Object, Case
         return List.copyOf(byReason.values());
     }
 
-    /** Maps each limit that these cases have run into to the names of the facts that it has made unknown. */
+    /**
+     * Maps each {@link ModelLimit} that has affected these cases to the names of the facts that it hides. A limit is a
+     * known difference between the model and Linux. A fact is a value that a call shows, such as {@code tag}, and a
+     * hidden fact is reported as unknown.
+     */
     Map<ModelLimit, Set<String>> factsHiddenByLimits(List<Litmus.Case> cases) {
         Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
         for (Litmus.Case testCase : cases) {

@@ -21,15 +21,23 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Judges the runs of a litmus test on one design, for {@link LitmusDesigns}. It gives a result for each claim that is
- * not met, the result of the whole test, and the caveats that a PASS must mention.
+ * Decides whether a litmus test has passed on one design, for {@link LitmusDesigns}. It gives a result for each claim
+ * that is not met, the result of the whole test, and the caveats that a PASS must mention.
+ *
+ * <p>A test has one <em>case</em> for each combination of its variables' values. A <em>fact</em> is a named value that
+ * a call shows, such as {@code tag=5}. A <em>claim</em> is a line of the test that says which facts must or must not
+ * occur.
+ *
+ * @param column the runs of all cases on the design
  */
 public record DesignVerdict(DesignColumn column) {
     /**
-     * A result for each claim that does not hold, or cannot be judged. A claim that is broken only in cases where the
-     * model has a gap does not fail.
+     * Returns a result for each claim that does not hold, or cannot be judged.
      *
-     * @param hasGap whether a real kernel has shown an outcome of a case that the model does not allow
+     * <p>The model has a <em>gap</em> in a case if a real kernel has shown an outcome that the model does not allow.
+     * The model cannot be trusted in such a case. So a claim does not count as failed if only these cases break it.
+     *
+     * @param hasGap whether the model has a gap in a case
      */
     public List<TestResult> unmetClaims(Predicate<Litmus.Case> hasGap) {
         List<Litmus.Case> cases = column.test().cases();
@@ -52,7 +60,7 @@ public record DesignVerdict(DesignColumn column) {
         return claims.stream().map(OpenClaim::new).map(LitmusVerdicts::judge).toList();
     }
 
-    /** Whether a claim other than an assumption is broken. */
+    /** Whether the claim is broken, and is not an {@code assume} line, which only selects the runs of interest. */
     private static boolean isBrokenRequirement(UnmetClaim unmet) {
         return unmet.cause() == UnmetClaim.Cause.BROKEN && !unmet.isAssumption();
     }
@@ -76,15 +84,16 @@ public record DesignVerdict(DesignColumn column) {
                 new Outcomes(column.table(), unmetClaims, column.runsInTable(), column.isInterrupted(), modelLimits()));
     }
 
-    /** Collects for the verdict what the model has left open: runs that were not made, and facts that it lacks. */
+    /** Collects the reasons why the model's answer may be incomplete: runs that were not made, and unknown facts. */
     private LitmusEvidence.ModelLimits modelLimits() {
         String firstReasonForMissingRuns = null;
         for (CaseResult result : column.results().resultsByCase().values()) {
             if (firstReasonForMissingRuns == null) {
-                firstReasonForMissingRuns = result.incomplete();
+                firstReasonForMissingRuns = result.incomplete(); // null if all runs of the case were made
             }
         }
-        // The facts that the model does not have at all, as opposed to those that a known difference from Linux hides.
+        // A fact can be unknown for two reasons. Either the model does not have the fact at all, or a limit (a known
+        // difference from Linux) has hidden its value. Keep only the first kind.
         List<String> factsMissingFromModel = unknownFacts().stream()
                 .filter(name -> column.neverKnows(column.test(), name))
                 .filter(name ->
@@ -101,6 +110,7 @@ public record DesignVerdict(DesignColumn column) {
         } else if (!unknownFacts().isEmpty()) {
             caveats.add("some facts are unknown");
         }
+        // With "fail-nth=*", a test asks that each allocation of a call is made to fail in turn.
         boolean asksForInjection =
                 column.test().cases().stream().anyMatch(testCase -> testCase.sweptFailureCall() != Program.NO_CALL);
         if (asksForInjection && column.results().injectedRuns() == 0) {

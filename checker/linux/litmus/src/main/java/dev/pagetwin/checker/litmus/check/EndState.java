@@ -21,36 +21,41 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Prints the state of the pages at the end of a litmus test, so that the user can see which state a PASS was about. It
- * runs the first case once more, with an {@code observe} of every mapped page appended. A test that has an
- * {@code observe} of its own gets no such table.
+ * Prints the state of the pages at the end of a litmus test, so that the user can see which state a PASS was about.
+ *
+ * <p>A test can have several cases, one for each combination of its variables' values. This class runs the first case
+ * once more, and appends {@code observe} calls, which report the PTE, the physical page and the swap slot of every
+ * mapped page. Nothing is printed if the test has an {@code observe} call of its own.
  */
 final class EndState {
     private static final int INDENT = 4;
 
     private EndState() {}
 
-    /** A table of the mapped pages after one run of the first case, as lines of a result. */
+    /** Returns a table of the mapped pages after one run of the first case, as lines of text. */
     static List<String> lines(Litmus test, CaseRunner runner) {
-        Litmus.Case first = test.cases().get(0);
-        Program program = first.withoutReadBack();
+        Litmus.Case firstCase = test.cases().get(0);
+        // Some cases end with added calls that read every page back. These calls would change the state.
+        Program program = firstCase.withoutReadBack();
         if (program.calls().stream().anyMatch(call -> call.type() == CallType.OBSERVE)) {
             return List.of();
         }
         List<Call> observeCalls = observeAllMappedPages(program);
-        CaseResult result = runner.run(test, first.withProgram(program.followedBy(observeCalls)));
+        CaseResult result = runner.run(test, firstCase.withProgram(program.followedBy(observeCalls)));
+        // The case runs once for each path that Linux could take, so it can have several outcomes. Keep the outcomes
+        // that meet the test's "assume" lines, and show the first.
         List<Map.Entry<RunOutcome, CaseResult.Runs>> outcomes = result.outcomes().entrySet().stream()
-                .filter(outcome ->
-                        !test.breaksAssumption(first, first.anyChoice().renumberedAsInFile(outcome.getKey())))
+                .filter(entry -> meetsAssumptions(test, firstCase, entry.getKey()))
                 .toList();
         if (outcomes.isEmpty()) {
             return List.of();
         }
         RunOutcome shown = outcomes.get(0).getKey();
+        // The only Linux release that has this outcome, or empty if all releases have it.
         String release = outcomes.get(0).getValue().release();
         String heading = "at the end" + (outcomes.size() > 1 ? " of one run" : "")
                 + (release.isEmpty() ? "" : " as Linux " + release)
-                + (test.cases().size() > 1 ? " (" + test.describe(List.of(first)) + ")" : "");
+                + (test.cases().size() > 1 ? " (" + test.describe(List.of(firstCase)) + ")" : "");
         if (observeCalls.isEmpty()) {
             return Wrap.words("  - ", heading + ", nothing is mapped");
         }
@@ -60,12 +65,19 @@ final class EndState {
         }
         List<String> lines = new ArrayList<>(Wrap.words("  - ", heading + ":"));
         table.lines(Colours.PLAIN, Wrap.WIDTH - INDENT).forEach(line -> lines.add(" ".repeat(INDENT) + line));
+        // The table has a "?" where the model is known to differ from Linux. Explain each such difference (a "limit").
         result.limits().keySet().forEach(limit -> lines.addAll(Wrap.words("    ? is unknown: ", limit.difference())));
         return lines;
     }
 
+    private static boolean meetsAssumptions(Litmus test, Litmus.Case testCase, RunOutcome outcome) {
+        // The "assume" lines refer to calls by their numbers in the test's file. The case may have inserted more calls.
+        return !test.breaksAssumption(testCase, testCase.anyChoice().renumberedAsInFile(outcome));
+    }
+
     /** An {@code observe} call for each stretch of pages that is mapped at the end of the program. */
     private static List<Call> observeAllMappedPages(Program program) {
+        // Work out the final VMAs, without running the program. A call whose effect cannot be predicted is ignored.
         Memory memory = Memory.initial(program.setup());
         for (Step step : Variant.withoutRaces(program).steps()) {
             memory = Objects.requireNonNullElse(step.predictVmas(memory), memory);
@@ -74,19 +86,21 @@ final class EndState {
     }
 
     /**
-     * Adds a row for each stretch of pages whose cells are equal.
+     * Adds a row for each stretch of pages whose cells are equal. The row's label, such as "A 4..7", names the process
+     * and the pages.
      *
-     * @param call the index of {@code observe} in the outcome
+     * @param callIndex the index of {@code observe} among the calls of the outcome
      */
-    private static void addRows(Table table, Call observe, RunOutcome outcome, int call) {
-        int first = 0;
-        for (int page = 1; page <= observe.len(); page++) {
-            List<String> cells = new PageCells(outcome, call, first).cells();
-            if (page == observe.len() || !cells.equals(new PageCells(outcome, call, page).cells())) {
-                String last = page - first > 1 ? ".." + (observe.va() + page - 1) : "";
-                String pages = observe.valueText(Arg.MM) + " " + (observe.va() + first) + last;
-                table.row(pages, cells.get(0), cells.get(1), cells.get(2));
-                first = page;
+    private static void addRows(Table table, Call observe, RunOutcome outcome, int callIndex) {
+        // The current stretch is the pages from start to end - 1, counted from the first observed page.
+        int start = 0;
+        for (int end = 1; end <= observe.len(); end++) {
+            List<String> cells = new PageCells(outcome, callIndex, start).cells();
+            if (end == observe.len() || !cells.equals(new PageCells(outcome, callIndex, end).cells())) {
+                String toLastPage = end - start > 1 ? ".." + (observe.va() + end - 1) : "";
+                String label = observe.valueText(Arg.MM) + " " + (observe.va() + start) + toLastPage;
+                table.row(label, cells.get(0), cells.get(1), cells.get(2));
+                start = end;
             }
         }
     }

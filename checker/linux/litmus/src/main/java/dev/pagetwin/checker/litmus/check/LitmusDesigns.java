@@ -33,12 +33,14 @@ import java.util.StringJoiner;
 import java.util.function.Predicate;
 
 /**
- * Runs litmus tests on one or more designs, and turns their outcomes, claims and failures into test results. A design
- * is an implementation that runs on pagetwin's model, and is compared with the specification. Its runs of a test make
- * one column of that test's table of outcomes. A failure is shrunk to few steps, and written as a counterexample file.
+ * Runs litmus tests on one or more designs, and turns what happens into test results. A litmus test is a short program
+ * of system calls, with <em>claims</em> about what the calls must show. A design is an implementation that runs on
+ * pagetwin's model. It <em>fails</em> if it differs from the specification. Such a failure is shrunk to a few steps,
+ * and written as a counterexample file.
  *
- * <p>{@link #run} is for designs alone. {@link #runBeside} adds the designs to tables that real kernels have filled. An
- * instance accumulates verdicts, so call only one of these two methods, and only once.
+ * <p>Each test has a table of outcomes, with one column for each design or real kernel. {@link #run} makes tables that
+ * have only designs. {@link #runBeside} adds the designs to tables that real kernels have filled. An instance
+ * accumulates verdicts, so call only one of these two methods, and only once.
  */
 public final class LitmusDesigns {
     /** A design, the heading of its column, and what is compared between the design and the specification. */
@@ -47,16 +49,16 @@ public final class LitmusDesigns {
     /**
      * What the designs add to a comparison of kernels.
      *
-     * @param columns the results in the designs' columns
-     * @param run the same results in the form that reports need, followed by results for the code that no test has
-     *     executed
+     * @param columns the test results, each with the heading of its design's column
+     * @param run the same results in the form that reports need, followed by results that name the designs' untested
+     *     code
      */
     public record AddedColumns(List<ColumnResult> columns, RunResult run) {
         /** No design has run. */
         public static final AddedColumns NONE = new AddedColumns(List.of(), new RunResult(List.of(), List.of()));
     }
 
-    /** How many of a test's different failures are shrunk. The table lists all. */
+    /** The maximum number of failures of one test that are shrunk. Further failures are reported unshrunk. */
     private static final int MAX_FAILURES_SHRUNK = 5;
 
     /** How many designs are named in the sentence that says what was tested. */
@@ -70,8 +72,8 @@ public final class LitmusDesigns {
     private final Set<String> caveats = new LinkedHashSet<>();
 
     /**
-     * One result for each test and design. The last line of the output counts only these results. It does not count the
-     * extra results for claims, counterexamples and tables.
+     * The results that the last line of the output counts: the verdict of each test on each design, and the results for
+     * untested code. The extra results for claims, counterexamples and tables are not counted.
      */
     private final List<TestResult> countedVerdicts = new ArrayList<>();
 
@@ -106,9 +108,9 @@ public final class LitmusDesigns {
         StringJoiner conclusion = new StringJoiner("; ").add(FileResults.describeCounts(countedVerdicts));
         caveats.forEach(conclusion::add);
         List<Design> subjects = designs.stream().map(DesignUnderTest::design).toList();
-        String tested = Phrases.first(
-                        MAX_DESIGNS_NAMED,
-                        subjects.stream().map(ScopeSummary::describeDesign).toList()) + " against the specification";
+        List<String> descriptions =
+                subjects.stream().map(ScopeSummary::describeDesign).toList();
+        String tested = Phrases.first(MAX_DESIGNS_NAMED, descriptions) + " against the specification";
         return FileResults.summarise(results, tested, subjects, conclusion.toString());
     }
 
@@ -127,20 +129,19 @@ public final class LitmusDesigns {
         boolean failed = results.stream().anyMatch(TestResult::isNewFailure);
         addUntestedCode(results);
         List<String> notes = new ArrayList<>();
-        // The notes on what the tests have and have not checked in each design.
+        // Each design can add notes on what the tests have checked in it. It adds none after a failure.
         designs.forEach(subject -> notes.addAll(DesignCoverage.notes(subject.design, failed)));
         return new AddedColumns(
                 columns, new RunResult(results, notes, String.join(", ", caveats), /* json= */ null, /* html= */ null));
     }
 
-    /** Runs a test on the only design. The test's own result comes first, and carries the table. */
+    /** Runs a test on the only design. The first result is the test's verdict, and carries the table. */
     private List<TestResult> runOnSingleDesign(Litmus test) {
         DesignColumn column = runColumn(test, designs.get(0));
-        List<TestResult> results = judge(
-                designs.get(0),
-                column,
-                /* hasGap= */ testCase -> false,
-                new DesignNotes(column).withQuestionAndTable());
+        // No real kernel has run, so no kernel can contradict the model.
+        Predicate<Litmus.Case> kernelContradictsModel = testCase -> false;
+        List<TestResult> results =
+                judge(designs.get(0), column, kernelContradictsModel, new DesignNotes(column).withQuestionAndTable());
         if (!column.table().test().cases().isEmpty()) {
             results.set(0, results.get(0).withOutcomes(column.table().forReports()));
         }
@@ -168,12 +169,11 @@ public final class LitmusDesigns {
         }
     }
 
-    /**
-     * Runs a test on each design, adds their columns to the table, and returns their results. If the table has kernels
-     * already, the reference design runs too, to mark the kernels' outcomes that the model does not allow.
-     */
+    /** Runs a test on each design, adds their columns to the table, and returns their results. */
     private List<ColumnResult> addColumns(Litmus test, JointTable table) {
-        // The reference design is pagetwin's own implementation, and defines what the model allows.
+        // If the table already has columns of real kernels, mark its "gaps": the outcomes that a kernel has shown but
+        // the model does not allow. To learn what the model allows, run the reference design, which is pagetwin's own
+        // implementation.
         DesignColumn reference = null;
         if (!table.isEmpty()) {
             reference = DesignColumn.run(test, Designs.reference(), Compare.STATE, context.progress(), context.stop());
@@ -201,23 +201,28 @@ public final class LitmusDesigns {
     /**
      * Returns the verdict of the test, followed by the results of the design's failures and of the broken claims.
      *
-     * @param hasGap whether a kernel has shown an outcome of a case that the model does not allow
+     * @param kernelContradictsModel whether, in a case of the test, a real kernel has shown an outcome that the model
+     *     does not allow
      * @param detail the lines to print below the verdict
      */
     private List<TestResult> judge(
-            DesignUnderTest subject, DesignColumn column, Predicate<Litmus.Case> hasGap, List<String> detail) {
+            DesignUnderTest subject,
+            DesignColumn column,
+            Predicate<Litmus.Case> kernelContradictsModel,
+            List<String> detail) {
         List<TestResult> results = new ArrayList<>();
         for (DesignFailure failure : column.failures()) {
             results.add(
                     results.size() < MAX_FAILURES_SHRUNK ? shrinkAndWrite(subject, failure) : reportUnshrunk(failure));
         }
         DesignVerdict judgement = new DesignVerdict(column);
-        List<TestResult> claims = judgement.unmetClaims(hasGap);
+        List<TestResult> claims = judgement.unmetClaims(kernelContradictsModel);
         TestResult verdict = judgement.ofTest(claims).withDetail(String.join("\n", detail));
         countedVerdicts.add(verdict);
         caveats.addAll(judgement.caveats());
         boolean hasFailed = !results.isEmpty();
-        // Results with equal signatures count as one failure, so the test takes the signature of its first failure.
+        // A signature identifies a failure, and results with equal signatures are counted once. Give the verdict the
+        // signature of the first failure, so that the two are not counted as separate failures.
         results.add(0, hasFailed ? verdict.withSignature(results.get(0).signature()) : verdict);
         // Add the results of the claims. If the design has failed, add only the claims that are really broken, and not
         // the claims that merely cannot be judged.

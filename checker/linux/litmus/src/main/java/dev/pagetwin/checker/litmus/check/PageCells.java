@@ -5,12 +5,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Turns the facts that an {@code observe} call has for one page into three cells of the table that {@link EndState}
- * prints, such as "writable, dirty", "anon, tagged" and "-". A <em>fact</em> is a named value, such as
- * {@code present=yes}. A question mark stands for an unknown value.
+ * Describes the state of one page in three table cells: its PTE, its physical page and its swap slot. For example, the
+ * cells may be "writable, dirty", "anon, tagged" and "-". A question mark stands for an unknown value.
  *
- * @param call the index of the {@code observe} in the outcome
- * @param page the index of the page in that call
+ * <p>{@link EndState} prints the table. The state comes from the {@code observe} call of a litmus test, which reports
+ * <em>facts</em>: named values, such as {@code present=yes}.
+ *
+ * @param outcome the facts of all calls of one run
+ * @param call the index of the {@code observe} call in the outcome
+ * @param page the index of the page among the pages that the call observes
  */
 record PageCells(RunOutcome outcome, int call, int page) {
     private static final String UNKNOWN = "?";
@@ -40,10 +43,12 @@ record PageCells(RunOutcome outcome, int call, int page) {
         return String.join(", ", words);
     }
 
+    /** The access that a present PTE permits, or just "present" if that is unknown. */
     private String permission() {
         if (isUnknown("write")) {
             return "present";
         }
+        // On arm64, a PROT_NONE PTE is present to Linux, but invalid to the hardware.
         if (!isYes("valid")) {
             return "PROT_NONE";
         }
@@ -61,7 +66,7 @@ record PageCells(RunOutcome outcome, int call, int page) {
         addNumber(words, RunOutcome.ORDER, /* usual= */ "0");
         addFlag(words, "dirty", "PG_dirty");
         addFlag(words, "mte-tagged", "tagged");
-        // A mapcount is only worth printing if the page is mapped more than once.
+        // Print the mapcount only if it is more than 1, or unknown.
         if (!value("mapcount").equals("0")) {
             addNumber(words, "mapcount", /* usual= */ "1");
         }
@@ -70,6 +75,7 @@ record PageCells(RunOutcome outcome, int call, int page) {
     }
 
     private String backing() {
+        // MADV_FREE clears PG_swapbacked.
         if (value("swapbacked").equals(RunOutcome.NO)) {
             return "lazyfree";
         }
@@ -113,7 +119,7 @@ record PageCells(RunOutcome outcome, int call, int page) {
 
     private String value(String fact) {
         List<String> values = outcome.values(call, fact);
-        // A single value stands for all pages.
+        // The list has a value for each page, or a single value for all pages. In that case, the index is always 0.
         return values.get(page % values.size());
     }
 }

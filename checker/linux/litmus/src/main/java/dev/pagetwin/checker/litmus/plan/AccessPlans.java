@@ -35,13 +35,15 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Builds the {@link Plan} of a call that reads or writes data or tags.
+ * Builds the {@link Plan} of a litmus test's call that reads or writes data or tags. A plan says which operations of
+ * the specification (the model) the call runs, and which values it reports.
  *
  * <p>Most plans here have one shape: {@code readFaults(va).thenAccess(access, onSignal)}. That takes page faults until
  * the PTE permits the access, and then runs {@code access}. If the access is refused, it runs the plan that
  * {@code onSignal} gives for the signal's name.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>{@code sequence}, {@code runOp} and the other combinators come from {@link Plans}. {@code m} is always the state
+ * of the model.
  *
  * @param range the pages that the call names
  * @param sizes the folio sizes that a fault may allocate
@@ -60,7 +62,7 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
 
     private static final Plan REPORT_NO_SIGNAL = report(Remark.Kind.SIGNAL, "none");
 
-    /** Reports the data and the tag of these granules in each page. */
+    /** Reports the data and the tag of these granules in each page. A granule is the 16 bytes that share a tag. */
     Plan read(List<Integer> granules) {
         return range.forEachPage(va -> forEach(m -> granules, granule -> readGranule(va, granule)));
     }
@@ -70,8 +72,8 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         Plan noData = report(Remark.Kind.DATA, Remark.NOTHING);
         Plan noTag = report(Remark.Kind.TAG, Remark.NOTHING);
         FaultPlans faults = readFaults(va);
-        // The tag is read only after the load of the data has succeeded and has reported "no signal". So a refused load
-        // of the tag reports only the missing tag, and no second signal.
+        // Only one signal is reported for each granule, and the load of the data reports it. So if the load of the tag
+        // is refused, report only that the tag is missing.
         Plan readTag = faults.thenAccess(loadTag(va, granule), signalName -> noTag);
         // If the load of the data is refused, report the signal, and neither data nor tag.
         return faults.thenAccess(
@@ -101,7 +103,7 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
     /** A load through a tagged pointer. A tag check fault follows if the pointer's tag is not the granule's. */
     Plan checkedLoad() {
         Op ldg = new Ldg(range.mm(), range.va(), call.get(Arg.GRANULE));
-        // Applying ldg only previews the granule's tag. It does not change the machine.
+        // Machines are immutable, so apply() only looks at the granule's tag. runOpIfPossible() does the real load.
         Predicate<Machine> isTagMismatch =
                 m -> ldg.apply(m).result() instanceof Result.Value tag && tag.value() != call.get(Arg.TAG);
         Plan reportTagCheck = when(isTagMismatch, reportSignal("SEGV_MTESERR"), REPORT_NO_SIGNAL);
@@ -180,12 +182,12 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         return writeFaults(va).thenAccess(sequence(runOpIfPossible(stg), storeRemainingTags), this::reportSignal);
     }
 
-    /** The byte or tag that the call writes to one granule of a page. */
+    /** The byte or tag that the call writes to one granule. The value can depend on the page's index in the call. */
     private int valueWritten(Va va, int granule) {
         return call.valueWritten(va.index() - call.va(), granule);
     }
 
-    /** What the call writes to a page, as one of the few data values that a page of the model can have. */
+    /** The data that the call writes to a page. The model keeps only one small number as the data of a whole page. */
     int dataWritten(Va va) {
         return CallPlans.dataValue(valueWritten(va, call.get(Arg.GRANULE)));
     }
@@ -194,8 +196,8 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
     Plan ptracePokeTag() {
         Op poke = new Ptrace.Poke(range.mm(), range.va(), call.get(Arg.GRANULE), call.get(Arg.TAG));
         Plan access = sequence(REPORT_NO_SIGNAL, runOp(poke), runOp(new Ptrace.Finish(range.mm())));
-        // If the address has a VMA, the refusal means that the VMA is not writable. Linux would force the write, but
-        // the model cannot, so the call is unsupported. Without a VMA, the call fails as it does in Linux.
+        // If the poke is refused although the address has a VMA, then the VMA is not writable. Linux would force the
+        // write, but the model cannot, so the call is unsupported. Without a VMA, the call fails as it does in Linux.
         Predicate<Machine> hasVma = m -> m.mm(range.mm()).vmas().has(range.va());
         Function<String, Plan> onSignal = signalName ->
                 when(hasVma, unsupported("ptrace.poke without write permission"), reportSignal(signalName));

@@ -34,10 +34,13 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.function.Predicate;
 
 /**
- * Builds the {@link Plan}s of the madvise(2) calls that page out, age, free, split or read in the pages of a range.
- * {@link CallPlans} deals with holes and with VMAs that refuse the advice.
+ * Builds the {@link Plan}s of the madvise(2) calls that page out, age, free, split or read in the pages of a range. A
+ * plan says which operations of the specification (the model) a call of a litmus test runs. The caller,
+ * {@link CallPlans}, deals with holes and with VMAs that refuse the advice.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>The combinators come from {@link Plans}. {@code usually}, {@code usuallyIf}, {@code usuallyNot} and {@code prefer}
+ * give Linux's normal choice, where a kernel would also be free to choose otherwise. {@code either} explores all its
+ * alternatives. {@code m} is always the state of the model.
  */
 final class AdvicePlans {
     private AdvicePlans() {}
@@ -54,8 +57,8 @@ final class AdvicePlans {
     }
 
     /**
-     * process_madvise(2) with {@code MADV_PAGEOUT}. On a real kernel, the test passes two
-     * ranges: first the upper half of the pages, and then the lower half.
+     * process_madvise(2) with {@code MADV_PAGEOUT}. On a real kernel, the test passes two ranges: first the upper half
+     * of the pages, and then the lower half. The plan does the same.
      */
     static Plan pageoutHalves(PageRange range) {
         int half = range.len() / 2;
@@ -77,7 +80,7 @@ final class AdvicePlans {
     static Plan cold(PageRange range) {
         return sequence(
                 splitFoliosPartlyInRange(range),
-                // Clear the access flag of each PTE. No store races with that.
+                // Clear the access flag of each PTE, without a concurrent store to the page.
                 range.forEachPage(va -> runOpIfPossible(new Age.Cold(range.mm(), va, /* races= */ false))));
     }
 
@@ -105,19 +108,24 @@ final class AdvicePlans {
                 return CANNOT_RUN;
             }
             Plan free = runOp(new Batch.Free(range.mm(), va));
-            // Linux 7.3.8 skips a PMD mapping of a shared folio and 7.3.11 does not, so 7.3 may do either.
-            Plan freeShared = onLinux612Or73(free, either(free, DO_NOTHING));
-            return m.mm(range.mm()).pmdMapped(va) && Rmap.of(m, pte.page()).isShared(m) ? freeShared : free;
+            // If a shared folio is PMD-mapped, Linux 6.12 frees it. Linux 7.3.8 skips it, and 7.3.11 frees it, so the
+            // plan for 7.3 explores both.
+            Plan freeSharedPmd = onLinux612Or73(/* onLinux612= */ free, /* onLinux73= */ either(free, DO_NOTHING));
+            boolean isSharedPmd =
+                    m.mm(range.mm()).pmdMapped(va) && Rmap.of(m, pte.page()).isShared(m);
+            return isSharedPmd ? freeSharedPmd : free;
         });
     }
 
+    /** Records a known difference from Linux (a model limit), so that the values it affects are reported as unknown. */
     private static Plan recordIfOnlyLinuxFrees(PageRange range, Pfn folio) {
         return when(m -> isLazyFreedOnlyByLinux(m, range, folio), recordModelLimit(PlanLimit.FREE_OF_SHARED_PAGE));
     }
 
     /**
-     * Whether Linux would mark a shared folio as lazyfree where the model does not. Linux checks for other processes
-     * only if the folio is dirty or in the swap cache.
+     * Whether Linux would mark a shared folio as lazyfree, while the model skips it. Linux checks whether other
+     * processes map the folio only if the folio is dirty or in the swap cache. The model always protects the data of
+     * other processes.
      */
     private static boolean isLazyFreedOnlyByLinux(Machine m, PageRange range, Pfn head) {
         Folio folio = m.folio(head);
@@ -143,9 +151,10 @@ final class AdvicePlans {
     }
 
     /**
-     * {@code MADV_HUGEPAGE} and {@code MADV_NOHUGEPAGE}. Their only effect here is to split a PMD mapping that crosses
-     * an end of the range. The model's VMAs do not have {@code VM_HUGEPAGE} and {@code VM_NOHUGEPAGE}. So the caller
-     * must skip any test in which these flags would matter.
+     * {@code MADV_HUGEPAGE} and {@code MADV_NOHUGEPAGE}. Linux splits the VMA at the ends of the range, and so splits a
+     * PMD mapping that crosses an end. The plan does only this PMD split, because the model's VMAs do not have the
+     * flags {@code VM_HUGEPAGE} and {@code VM_NOHUGEPAGE}. The caller must skip any test in which these flags would
+     * matter.
      */
     static Plan adviseHugePages(PageRange range) {
         return range.forEachPage(va -> withState(m -> {
@@ -174,7 +183,7 @@ final class AdvicePlans {
         return ifPossible(Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new Willneed(mm, va, page)));
     }
 
-    /** Splits each folio into folios of an order. Does nothing for order 1, which anonymous memory cannot have. */
+    /** Splits each folio into folios of the given order. Does nothing for order 1, which anonymous memory lacks. */
     static Plan split(PageRange range, int order) {
         boolean isValidOrder = order == 0 || order >= FolioSizes.MIN_LARGE_ORDER;
         return isValidOrder ? range.forEachFolio(folio -> usually(MigrationPlans.split(folio, order))) : DO_NOTHING;

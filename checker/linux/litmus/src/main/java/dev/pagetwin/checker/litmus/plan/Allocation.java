@@ -20,13 +20,14 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Chooses the page frames and swap slots that the operations of a {@link Plan} allocate. The specification allows any
- * free frame or slot. A plan tries just one of them, usually the lowest that fits, so that a test has few runs.
+ * Chooses the page frames and swap slots that operations of the specification allocate during a litmus test. The
+ * specification allows any free frame or slot. This class picks just one, usually the lowest that fits, so that a test
+ * has few runs.
  *
- * <p>Each method gets a function that makes the operation for a candidate frame or slot. The lower half of the frames
- * is NUMA node 0, and the upper half is node 1.
- *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>Each {@code with...} method gets a function that makes the operation for a candidate frame or slot. It returns a
+ * {@link Plan}, which searches for a candidate when the test reaches that point, and then runs the operation.
+ * {@code withState}, {@code runOp} and the other combinators come from {@link Plans}. {@code m} is always the state of
+ * the model.
  */
 public final class Allocation {
     /** An operation gets this in place of a frame if its allocation fails. */
@@ -47,7 +48,7 @@ public final class Allocation {
 
     private Allocation() {}
 
-    /** The NUMA node of a frame: 0 or 1. */
+    /** The NUMA node of a frame. The lower half of the frames is node 0, and the upper half is node 1. */
     public static int nodeOf(Machine m, Pfn page) {
         return 2 * page.index() / m.bounds().pages();
     }
@@ -80,9 +81,11 @@ public final class Allocation {
     /**
      * Runs an operation that allocates a folio on node 0 for a read from swap.
      *
-     * <p>The search runs down from the highest frames. A swapped-out page has probably just left one of the lowest
-     * frames. If it came back there, the frame's stale tags could be mistaken for restored tags. The search starts at a
-     * different frame for each slot, so the final state does not depend on which slot is read first.
+     * <p>A swapped-out page has probably just left one of the lowest frames. If it came back to the same frame, the
+     * frame's stale tags could be mistaken for restored tags. So this search runs downwards from the top of node 0.
+     *
+     * <p>Each slot has its own starting point, so that the final state does not depend on which slot is read first. For
+     * example, if node 0 has the frames 0 to 7, a small page from slot 0 starts at frame 7, and from slot 1 at frame 6.
      */
     static Plan withFolioForSwapRead(SlotId slot, int order, Function<Pfn, Op> operation) {
         SearchOrder downwards = (blocks, attempt) -> {
@@ -93,7 +96,10 @@ public final class Allocation {
         return search(order, downwards, (m, page) -> nodeOf(m, page) == 0, operation);
     }
 
-    /** Runs an operation that allocates one page. If that fails by injection, {@code afterFailure} follows. */
+    /**
+     * Runs an operation that allocates one page. If the test injects allocation failures, the plan also explores that
+     * the operation gets {@link #FAILED}, and then runs {@code afterFailure}.
+     */
     static Plan withFreePage(Function<@Nullable Pfn, Op> operation, Plan afterFailure) {
         return orInjectedFailure(
                 withFreeFolio(/* order= */ 0, operation::apply),
@@ -101,16 +107,16 @@ public final class Allocation {
     }
 
     /**
-     * Whether a slot lies in the area that small folios prefer. As in Linux, small folios keep away from the slots of
-     * large folios.
+     * Whether a slot lies in the area that small folios prefer. Like Linux, this class keeps the slots of small folios
+     * apart from the slots of large folios.
      */
     static boolean isSlotForSmallFolios(Machine m, SlotId slot) {
         return slot.index() >= firstSlotToTry(m, /* order= */ 0);
     }
 
     /**
-     * Where the search for slots begins. If the machine has large folios, the search for a small folio begins in the
-     * upper half.
+     * The slot at which a search begins. This is 0, with one exception: if the machine has large folios, the search for
+     * a small folio begins in the middle of the swap device.
      */
     private static int firstSlotToTry(Machine m, int order) {
         int largestOrder = m.bounds().order();
@@ -130,8 +136,8 @@ public final class Allocation {
     /**
      * Runs an operation that allocates the slots of a folio. Cannot run if swap is full.
      *
-     * @param pageIndex the virtual address of a small page, in pages. It shifts the start of the search, so that
-     *     neighbouring pages get adjacent slots
+     * @param pageIndex the virtual page number of a small page. If small folios have their own area of slots, the
+     *     search starts this far into the area, so that neighbouring pages get adjacent slots
      */
     static Plan withFreeSlots(int order, int pageIndex, Function<SlotId, Op> operation) {
         return withState(m -> {
@@ -141,7 +147,9 @@ public final class Allocation {
             if (isInAreaOfSmallFolios) {
                 firstToTry += pageIndex % (slots - firstToTry);
             }
-            for (int tried = 0; tried + (1 << order) <= slots; tried += 1 << order) {
+            // Try one folio's worth of slots at a time, and wrap around at the end of the device.
+            int folioSlots = 1 << order;
+            for (int tried = 0; tried + folioSlots <= slots; tried += folioSlots) {
                 SlotId slot = SlotId.of((firstToTry + tried) % slots);
                 if (m.slot(slot).state() == SlotState.FREE && isSuitable(operation.apply(slot), m)) {
                     return runOp(operation.apply(slot));
@@ -151,6 +159,10 @@ public final class Allocation {
         });
     }
 
+    /**
+     * Whether the search should stop at the candidate in {@code op}. It also stops if the operation is rejected for a
+     * reason that another candidate would not cure.
+     */
     private static boolean isSuitable(Op op, Machine m) {
         Rejection rejection = op.guard(m);
         return rejection == null || !TRY_NEXT_CANDIDATE.contains(rejection);

@@ -25,28 +25,30 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Maps each call of a litmus test to its {@link Plan}: the operations of the specification that Linux runs for that
- * call. {@link OpCalls} has the reverse mapping.
+ * Maps each call of a litmus test, a system call or a memory access, to its {@link Plan}. The plan says which
+ * operations of the specification (the model) correspond to what Linux does in that call. {@link OpCalls} has the
+ * reverse mapping.
  *
- * <p>A call gets only the operations of its own kernel path, on its own pages. So the plan of a load, for example,
- * never has a write fault. A call or an argument that the model does not support gets the plan
+ * <p>A plan has only operations that Linux could perform in this call, on the call's own pages. So the plan of a load,
+ * for example, never has a write fault. If the model does not support a call or an argument, the plan is
  * {@code unsupported(feature)}, and the test is skipped.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>{@code sequence}, {@code runOp} and the other combinators come from {@link Plans}. {@code m} is always the state
+ * of the model.
  *
  * @param sizes the folio sizes that are enabled
- * @param shownGranules the granules that {@code read} shows
+ * @param shownGranules the granules (16-byte units of a page) whose data and tags the call {@code read} reports
  */
 public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
     /** The number of data values that a page of the model can have. */
     public static final int DATA_VALUES = 16;
 
-    /** The most pages of the model's file. */
+    /** The maximum size in pages of the model's only file, a shmem file. */
     public static final int MAX_FILE_PAGES = 1024;
 
     /**
-     * The arguments that the plans support with every value. The plans ignore the arguments for races and injected
-     * failures, because the code that runs the plans handles these arguments.
+     * The arguments that are supported with every value. {@code FAIL_NTH}, {@code RACE} and {@code DELAY} do not change
+     * a plan: the code that runs the plans handles them.
      */
     private static final Set<Arg> SUPPORTED_ARGS = EnumSet.of(
             Arg.MM,
@@ -83,17 +85,14 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
     private static final Predicate<Vma> NEVER_REFUSED = vma -> false;
 
     /**
-     * Folds a byte that a call writes into the model's few data values. Only 0 gives 0, since the kernel treats
-     * zero-filled pages specially.
+     * Maps a byte that a call writes to one of the model's data values. The bytes 1 to 15 stay as they are, 16 gives 1,
+     * 17 gives 2, and so on. Only 0 gives 0, since the kernel treats zero-filled pages specially.
      */
     public static int dataValue(int written) {
         return written == 0 ? 0 : 1 + (written - 1) % (DATA_VALUES - 1);
     }
 
-    /**
-     * The plan of a call. The plan waits until the calling process exists and has been forked completely. If the model
-     * does not support the call or one of its arguments, the plan reports that at once.
-     */
+    /** The plan of a call. The plan first waits until the calling process exists and has been forked completely. */
     public Plan of(Call call) {
         MmId mm = MmId.of(call.mm());
         return when(m -> m.alive(mm) && !m.beingForked(mm), planOf(call), WAIT);
@@ -185,8 +184,9 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case EXIT -> VmaPlans.exit(mm);
             case DONTFORK, DOFORK, WIPEONFORK, KEEPONFORK ->
                 VmaPlans.adviseFork(range, ForkAdvice.valueOf(call.type().name()));
+            // The first argument of adviseMappedParts() selects the VMAs that refuse the advice with EINVAL.
             case DONTNEED -> range.adviseMappedParts(Vma::locked, VmaPlans::dontneed);
-            // The model cannot zap in a locked VMA, so the call is supported only where plain DONTNEED can run.
+            // The model cannot zap pages in a locked VMA, so this call is supported only in unlocked VMAs.
             case DONTNEED_LOCKED ->
                 range.adviseMappedParts(
                         NEVER_REFUSED,
@@ -212,6 +212,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case WILLNEED -> range.adviseMappedParts(NEVER_REFUSED, AdvicePlans::willneed);
             case RECLAIM -> CgroupReclaimPlans.reclaimAll(call.len(), call.get(Arg.WAIT), sizes);
             case SWAPOFF -> SwapoffPlans.swapoff();
+            // Arg.MOVE differs from its default only for move=exclusive, which is MPOL_MF_MOVE.
             case MIGRATE ->
                 new MovePagesPlans(range, call.get(Arg.NODE), /* onlyExclusive= */ call.has(Arg.MOVE)).movePages();
             case SOFT_OFFLINE -> populating.softOffline();

@@ -20,28 +20,32 @@ import java.util.function.Predicate;
 
 /**
  * Builds the {@link Plan} of a write to the cgroup's {@code memory.reclaim}, which reclaims from all processes of a
- * litmus test. {@link ReclaimPlans} has the plan for each single folio.
+ * litmus test. The plan says which operations of the specification (the model) the write runs. {@link ReclaimPlans} has
+ * the plan for each single folio.
  *
- * <p>The model has no LRU lists. Where their order decides in Linux, the plan explores each possibility. On a real
- * kernel the cgroup also holds the pages of the executor, the program that makes the test's calls. Reclaim may spend
- * the requested amount or time on these pages, and end before it comes to a folio of the test.
+ * <p>On a real kernel, a program called the <em>executor</em> makes the test's calls, and its own pages are in the
+ * cgroup too. Reclaim may use up the requested amount or time on these pages. It then ends early, and <em>misses</em>
+ * some folios of the test. The order of the LRU lists decides which folios it misses. The model has no LRU lists, so
+ * the plan explores each possibility.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>The combinators come from {@link Plans}. {@code either} explores all its alternatives. {@code usuallyIf} gives
+ * Linux's normal choice, where a kernel would also be free to choose otherwise. {@code m} is always the state of the
+ * model.
  */
 final class CgroupReclaimPlans {
     /** The most pages that the executor itself has in the cgroup. */
     private static final int EXECUTOR_PAGES = 32;
 
     /**
-     * Replaces {@link #EXECUTOR_PAGES} if all smaller folio sizes are enabled. The executor's faults then allocate
-     * large folios, so it has more pages.
+     * Replaces {@link #EXECUTOR_PAGES} if the test enables not only one size of large folio, but all smaller sizes too.
+     * The executor's own faults then allocate large folios, so it has more pages.
      */
     private static final int EXECUTOR_PAGES_WITH_LARGE_FOLIOS = 160;
 
     /** The time that reclaim needs to visit every page of a litmus test, and to finish its I/O. */
     private static final int MICROSECONDS_FOR_ALL_PAGES = 10_000;
 
-    /** The most folios for which the plan explores both reclaiming and missing them. Each doubles the outcomes. */
+    /** The most folios for which the plan explores both reclaiming and missing them. Each folio doubles the runs. */
     private static final int MAX_MISSABLE_FOLIOS = 3;
 
     private CgroupReclaimPlans() {}
@@ -51,11 +55,12 @@ final class CgroupReclaimPlans {
      * second writes it, and the third frees it.
      *
      * @param requestedPages the amount to reclaim
-     * @param microseconds for how much longer the call may try
+     * @param microseconds the extra time for which the call may keep trying
      */
     static Plan reclaimAll(int requestedPages, int microseconds, FolioSizes sizes) {
         int executorPages = sizes.hasSmallerOrders() ? EXECUTOR_PAGES_WITH_LARGE_FOLIOS : EXECUTOR_PAGES;
         return withState(start -> {
+            // The pages of the test that can be reclaimed. A soft-offlined page does not count.
             int testPages = start.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages());
             boolean mayEndEarly =
                     requestedPages < testPages + executorPages || microseconds < MICROSECONDS_FOR_ALL_PAGES;
@@ -63,15 +68,17 @@ final class CgroupReclaimPlans {
             List<Pfn> missable = start.folios().keys().stream()
                     .filter(folio -> mayEndEarly && start.mappingsOfFolio(folio) > 0)
                     .toList();
-            // With too many such folios, the plan reclaims them all and records that Linux may differ.
+            // With too many such folios, the plan reclaims them all. It then records a "model limit", which means that
+            // Linux may differ, and that the affected values are reported as unknown.
             boolean hasTooManyMissable = missable.size() > MAX_MISSABLE_FOLIOS;
             Plan pass = passOverAllFolios(hasTooManyMissable ? List.of() : missable);
             Plan needsLruOrder = unsupported("the order of the LRU lists, for a reclaim of only some pages");
             return sequence(
+                    // Give up if the request is too small to reclaim all pages of the test.
                     usuallyIf(m -> testPages > requestedPages, needsLruOrder),
                     hasTooManyMissable ? recordModelLimit(PlanLimit.SHORT_RECLAIM) : DO_NOTHING,
                     forEach(m -> m.folios().keys(), folio -> splitIfPartlyMapped(folio, mayEndEarly)),
-                    ifPossible(giveOnlySlotToAnyFolio()),
+                    ifPossible(letFoliosCompeteForSingleSlot()),
                     pass,
                     forEach(m -> m.folios().keys(), CgroupReclaimPlans::splitIfPartlyDiscarded),
                     pass,
@@ -83,7 +90,7 @@ final class CgroupReclaimPlans {
      * Handles a swap device that has just one slot, which is still free. In Linux, the order of the LRU lists decides
      * which folio gets the slot. Does nothing for any other device.
      */
-    private static Plan giveOnlySlotToAnyFolio() {
+    private static Plan letFoliosCompeteForSingleSlot() {
         return withState(m -> {
             if (!Allocation.swapHasOnlyOneSlot(m) || m.anySlotInUse(SwapDeviceId.FIRST)) {
                 return DO_NOTHING;
@@ -106,8 +113,8 @@ final class CgroupReclaimPlans {
     }
 
     /**
-     * Whether a folio is mapped shmem while swap is full. Reclaim then no longer scans shmem, but still unmaps the
-     * pages that it has isolated before. So the folio may be visited or not.
+     * Whether a folio is mapped shmem while swap is full. With full swap, reclaim no longer scans shmem. But it still
+     * unmaps the pages that it isolated before swap became full. So reclaim may or may not visit this folio.
      */
     private static boolean isMappedShmemWhileSwapIsFull(Machine m, Pfn folio) {
         boolean isSwapFull = Allocation.swapHasOnlyOneSlot(m) && m.anySlotInUse(SwapDeviceId.FIRST);
@@ -115,8 +122,9 @@ final class CgroupReclaimPlans {
     }
 
     /**
-     * Splits a lazyfree folio that the first pass has discarded only in part, because a VMA was locked. The deferred
-     * split shrinker may or may not come to it in the same call.
+     * Splits a lazyfree folio that is left partly mapped after the first pass. This happens if a part of the folio is
+     * in a locked VMA, so that the pass has discarded only the rest. The deferred split shrinker may or may not reach
+     * the folio before the call ends.
      */
     private static Plan splitIfPartlyDiscarded(Pfn folio) {
         return when(
@@ -126,9 +134,14 @@ final class CgroupReclaimPlans {
     }
 
     /**
-     * The deferred split shrinker, which splits a partly mapped folio. The folio may also stay whole if the call ends
-     * early, if it is in the swap cache (Linux may not have queued it), or if it is lazyfree (reclaim may come to it
-     * first).
+     * Splits a partly mapped folio, as the deferred split shrinker does. In three situations the folio may also stay
+     * whole:
+     *
+     * <ul>
+     *   <li>The call ends early.
+     *   <li>The folio is in the swap cache, so Linux may not have queued it for the shrinker.
+     *   <li>The folio is lazyfree, so reclaim may reach it before the shrinker does.
+     * </ul>
      */
     private static Plan splitIfPartlyMapped(Pfn folio, boolean mayEndEarly) {
         Predicate<Machine> isPartlyMapped = m -> Rmap.of(m, folio).isPartlyMapped(m);

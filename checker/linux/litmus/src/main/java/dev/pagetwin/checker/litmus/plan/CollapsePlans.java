@@ -31,19 +31,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Builds the {@link Plan} of {@code MADV_COLLAPSE}, which copies the small pages of each PMD-sized range into one THP.
+ * The plan says which operations of the specification (the model) this call of a litmus test runs.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>The combinators come from {@link Plans}. {@code either} explores all its alternatives. {@code usually} runs its
+ * plan if possible, although a kernel would also be free to skip it. {@code m} is always the state of the model.
  */
 final class CollapsePlans {
     private CollapsePlans() {}
 
     /**
-     * {@code MADV_COLLAPSE} on each aligned range of a PMD's size. The result is reported as unknown, since the model
-     * does not tell Linux's reasons for a refusal apart.
+     * {@code MADV_COLLAPSE} on each aligned range of a PMD's size. The call's return value is reported as unknown,
+     * because Linux has several errors for a refused collapse, and the model cannot tell which applies.
      */
     static Plan collapse(PageRange range, FolioSizes sizes) {
+        // If the test has not enabled PMD-sized folios, use the PMD order of a machine with 4K pages.
         int pmdOrder = sizes.hasPmdSize() ? sizes.largestOrder() : Bounds.MAX_ORDER;
         int end = range.va().index() + range.len();
+        // The start of each aligned PMD-sized range that lies wholly within the call's range.
         List<Va> pmdStarts = range.pages().stream()
                 .filter(va -> Bounds.aligned(va.index(), pmdOrder, end))
                 .toList();
@@ -67,7 +71,8 @@ final class CollapsePlans {
             List<Plan> alternatives = new ArrayList<>();
             // The collapse succeeds: all pages are swapped in and copied.
             alternatives.add(sequence(faultInSwappedPages(mm, pages, sizes), copyToLargeFolio(mm, start, order)));
-            // Or the collapse gives up at one page: it swaps in the pages before, and only pmdStarts that page's read.
+            // Or the collapse gives up at one page. It has swapped in the earlier pages, and has started this page's
+            // read.
             for (Va needingIo : firstAndLastNeedingIo(m, mm, pages)) {
                 List<Va> pagesBefore = pages.subList(0, pages.indexOf(needingIo));
                 alternatives.add(sequence(faultInSwappedPages(mm, pagesBefore, sizes), startRead(mm, needingIo)));
@@ -86,9 +91,9 @@ final class CollapsePlans {
     }
 
     /**
-     * The pages at which the plan lets a collapse give up. Linux may give up at any page whose read from an
-     * asynchronous device has not ended. Each alternative costs an expensive run with a THP, so only the first and the
-     * last of these pages are tried.
+     * The pages at which the plan lets a collapse give up. Linux may give up at any page that it has to read from an
+     * asynchronous swap device. Each such page would cost one more run of the test, and runs with a THP are slow. So
+     * only the first and the last of these pages are tried.
      */
     private static List<Va> firstAndLastNeedingIo(Machine m, MmId mm, List<Va> pages) {
         List<Va> needingIo =
@@ -130,11 +135,15 @@ final class CollapsePlans {
         });
     }
 
-    /** Allocates the large folio, copies the pages into it, and maps it. The allocation may fail by injection. */
+    /**
+     * Allocates the large folio, copies the pages into it, and maps it. A test may make the allocation fail. The
+     * operations here have {@code busy=false}: no other task holds a temporary reference to a page.
+     */
     private static Plan copyToLargeFolio(MmId mm, Va start, int order) {
         Plan allocate =
                 Allocation.withFreeFolio(order, page -> new Collapse(mm, start, order, page, /* busy= */ false));
         Plan failToAllocate = runOp(new Collapse(mm, start, order, Allocation.FAILED, /* busy= */ false));
+        // Linux maps the new folio with a PMD, but the model maps it with PTEs. Record that known difference.
         Plan install = sequence(runOp(new Collapse.Install(mm)), recordModelLimit(PlanLimit.COLLAPSE_TO_PMD));
         // Each of the three steps is skipped if it cannot run, for example after the allocation has failed.
         Plan allocateOrFail = orInjectedFailure(ifPossible(allocate), failToAllocate);

@@ -42,8 +42,9 @@ import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * Builds the {@link Plan} for the page faults of one memory access, as {@code handle_mm_fault} takes them.
- * {@link #thenAccess} is the entry point, and loops:
+ * Builds the {@link Plan} for the page faults of one memory access, as {@code handle_mm_fault} takes them. The plan
+ * says which operations of the specification (the model) these faults run. {@link #thenAccess} is the entry point, and
+ * loops:
  *
  * <ol>
  *   <li>If the PTE permits the access, the access follows.
@@ -51,8 +52,12 @@ import java.util.function.Function;
  *   <li>Otherwise the handler for this kind of PTE runs, and the access is tried again.
  * </ol>
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model. {@code busy} is
- * false in all operations here: no other task holds a temporary reference to the page.
+ * <p>The combinators come from {@link Plans}. {@code prefer} and {@code usually} give Linux's normal choice, where a
+ * kernel would also be free to choose otherwise. {@code orInjectedFailure(plan, failure)} also explores
+ * {@code failure} if the test makes allocations fail.
+ *
+ * <p>{@code m} is always the state of the model. {@code busy} is false in all operations here: no other task holds a
+ * temporary reference to the page.
  *
  * @param write whether the access is a write
  * @param sizes the folio sizes that a fault may allocate
@@ -87,8 +92,9 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
             }
             Plan retryAccess = faultUntilPermitted(access, onSignal);
             Pte.Present pte = m.mm(mm).present(va);
-            // Some machines allocate the memory for a page's tags (its "tag storage") on demand. The PTE then waits,
-            // inaccessible, until a fault has got that memory. If the fault fails, the access gets SIGBUS.
+            // Some machines allocate the memory for a page's tags (its "tag storage") on demand. Such a page has an
+            // inaccessible PTE (pte.waits()) until a fault has allocated that memory. If the fault fails, the access
+            // gets SIGBUS.
             if (pte != null && pte.waits()) {
                 return new StoragePlans(mm, va, pte.page()).fault(retryAccess, onSignal.apply("SIGBUS"));
             }
@@ -127,8 +133,8 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
     }
 
     /**
-     * A read of empty anonymous memory maps the zero page. Where Linux could map the huge zero page, which the model
-     * lacks, the plan records that difference.
+     * A read of empty anonymous memory maps the zero page. In an empty THP range, Linux could map the huge zero page
+     * instead. The model has no huge zero page, so the plan records this known difference (a "model limit").
      */
     private Plan readOfEmptyPte() {
         return sequence(
@@ -208,7 +214,8 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         if (write) {
             return fault;
         }
-        // A read fault usually maps the neighbours too. The new PTEs are then found by comparing two states.
+        // A read fault usually maps the neighbours too. Afterwards, some of the new PTEs may have to be made dirty.
+        // To find the new PTEs, compare the states before and after the fault.
         return withState(before -> {
             Plan dirtyNewPtes = withState(after -> dirtyNewPtesOfDirtyFolios(before, after));
             return sequence(fault, usually(mapNeighbours), dirtyNewPtes);
@@ -233,10 +240,12 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
 
     /** In Linux 7.3, {@code set_pte_range} makes a new PTE dirty at once if its folio is dirty anyway. */
     private Plan dirtyNewPtesOfDirtyFolios(Machine before, Machine after) {
-        List<Va> ofDirtyFolios = newCleanPtes(mm, before, after).stream()
+        List<Va> addresses = newCleanPtes(mm, before, after).stream()
                 .filter(page -> after.folio(after.mm(mm).presentAt(page).page()).dirty())
                 .toList();
-        return ofDirtyFolios.isEmpty() ? DO_NOTHING : onLinux612Or73(DO_NOTHING, dirtyPtes(mm, ofDirtyFolios));
+        return addresses.isEmpty()
+                ? DO_NOTHING
+                : onLinux612Or73(/* onLinux612= */ DO_NOTHING, /* onLinux73= */ dirtyPtes(mm, addresses));
     }
 
     /** The addresses at which a fault has installed a clean, writable PTE. */
@@ -262,11 +271,11 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         Plan copy = Allocation.withFreePage(
                 page -> new Unshare.Copy(mm, va, page, /* busy= */ false), afterFailedAllocation);
         Plan dirtyPte = dirtyPtes(mm, List.of(va));
-        // Linux 6.12 maps the copy with a dirty PTE. Linux 7.3 does so only since 7.3.9, so it may do either.
+        // Linux 6.12 maps the copy with a dirty PTE. Linux 7.3 does so only since 7.3.9, so for 7.3 explore both.
         Plan dirtyPteByRelease = onLinux612Or73(dirtyPte, either(dirtyPte, DO_NOTHING));
-        // Map the copy, if there is one to map.
+        // Map the copy. There is none if the allocation has failed.
         Plan map = ifPossible(sequence(runOp(new Cow.Map(mm)), dirtyPteByRelease));
-        // The model copies a page of a large folio even for its only owner, which is a known difference from Linux 7.3.
+        // If only this process maps a large folio, Linux 7.3 reuses the page, but the model copies it as 6.12 does.
         Plan noteDifferenceFromLinux = when(
                 this::isSoleOwnerOfLargeFolio,
                 onLinux612Or73(DO_NOTHING, recordModelLimit(PlanLimit.LARGE_FOLIO_UNSHARE)));

@@ -7,9 +7,13 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Tells a {@link Plan} which alternatives to offer where Linux has a choice: by its release, by its policy, or by state
- * that the model does not have. A litmus test follows the usual policy of one release. The command {@code conform},
- * which checks a real kernel against the model, allows every policy.
+ * Describes the kernel that the model imitates while it runs a call of a litmus test. The call's {@link Plan} says
+ * which operations of the specification may come next. Wherever Linux has a choice, the plan asks this interface which
+ * alternatives to offer. The answer can depend on the release, on policy, or on state that the model does not have.
+ *
+ * <p>A <em>policy</em> decides where several behaviours would be correct, such as whether {@code MADV_PAGEOUT} skips a
+ * folio. A litmus test follows the usual policy of one release. The command {@code conform}, which checks a real kernel
+ * against the model, allows every policy.
  */
 public interface KernelChoices {
     /** Which other pages a swap fault may read along with the faulting page. Shmem has no readahead by address. */
@@ -22,10 +26,7 @@ public interface KernelChoices {
     /** Whether the kernel's release can perform this operation of the specification. */
     boolean hasOperation(Op op);
 
-    /**
-     * Whether plans offer every choice that the kernel's policy could make, such as skipping a folio in
-     * {@code MADV_PAGEOUT}. If false, a call does what the user asks for.
-     */
+    /** True if plans offer every choice that some policy could make. False if they offer only the usual choice. */
     boolean triesEveryPolicy();
 
     /** True to follow the policy of Linux 7.3, and false to follow Linux 6.12. */
@@ -46,7 +47,7 @@ public interface KernelChoices {
 
     /**
      * Returns the options to offer where Linux decides by state that the model lacks, such as the order of an rmap
-     * walk.
+     * walk. The default offers all options.
      *
      * @param state a key for that state. Within one call, Linux makes the same decision for equal keys
      */
@@ -54,19 +55,25 @@ public interface KernelChoices {
         return options;
     }
 
-    /** Whether the run may have allocated a page earlier. The machine does not remember that. */
+    /**
+     * Whether a page may have been allocated earlier in this run of the test. The model's state does not record that.
+     * An implementation that keeps no history answers true.
+     */
     default boolean hasAllocatedPages() {
         return true;
     }
 
-    /** Whether three processes may have mapped a large folio at once, which the machine does not remember. */
+    /**
+     * Whether three processes may have mapped a large folio at once, earlier in this run. Linux 7.3 can then no longer
+     * tell exactly whether the folio is shared. Without a history, this is true if the machine allows three processes.
+     */
     default boolean mayHaveHadThreeProcesses(Machine m, Pfn head) {
         return m.bounds().mms() > 2;
     }
 
     /**
-     * Whether the run has met this limit, a known difference between the model and Linux, before. If so, some results
-     * are already reported as unknown, and a plan can skip a choice that only affects these results.
+     * Whether this limit, a known difference between the model and Linux, has already mattered in this run. If so, the
+     * values that it affects are already reported as unknown. A plan can then skip a choice that affects only them.
      */
     default boolean hasMetLimit(PlanLimit limit) {
         return false;

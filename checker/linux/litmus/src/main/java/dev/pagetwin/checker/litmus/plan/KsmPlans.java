@@ -19,9 +19,10 @@ import java.util.List;
 
 /**
  * Builds the {@link Plan}s of kernel samepage merging (KSM): one scan of ksmd over a range, and the unmerging of a
- * range.
+ * range. A plan says which operations of the specification (the model) a call of a litmus test runs.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>The combinators come from {@link Plans}. {@code usually} and {@code usuallyIf} give Linux's normal choice, where a
+ * kernel would also be free to choose otherwise. {@code m} is always the state of the model.
  */
 final class KsmPlans {
     private KsmPlans() {}
@@ -37,6 +38,7 @@ final class KsmPlans {
                 range.forEachPage(va -> mergeIntoSecondEqualPage(range, va)));
     }
 
+    /** Ends the call as unsupported if the folio is large. The test is then skipped. */
     private static Plan giveUpIfLarge(Pfn folio) {
         return usuallyIf(m -> m.pagesOf(folio).size() > 1, unsupported("KSM on large folios"));
     }

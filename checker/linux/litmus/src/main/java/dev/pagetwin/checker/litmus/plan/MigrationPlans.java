@@ -28,10 +28,13 @@ import dev.pagetwin.spec.state.Pfn;
 import java.util.function.BiPredicate;
 
 /**
- * Builds the {@link Plan}s that migrate or split one folio. Each plan isolates the folio, replaces its PTEs with
- * migration entries, moves or splits it, restores the PTEs, and unlocks it.
+ * Builds the {@link Plan}s that migrate or split one folio. A plan says which operations of the specification (the
+ * model) a call of a litmus test runs. Each plan here isolates the folio, replaces its PTEs with migration entries,
+ * moves or splits it, restores the PTEs, and unlocks it.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>The combinators come from {@link Plans}. {@code prefer} and {@code usually} give Linux's normal choice, where a
+ * kernel would also be free to choose otherwise. {@code m} is always the state of the model. {@code busy} is false in
+ * all operations here: no other task holds a temporary reference to the folio.
  */
 final class MigrationPlans {
     private MigrationPlans() {}
@@ -39,6 +42,8 @@ final class MigrationPlans {
     /**
      * Migrates a folio to a NUMA node. A folio that Linux has queued for a deferred split is usually split first, and
      * its pages then move one by one.
+     *
+     * @param ifNotMigrated runs if the whole folio was to move, but has stayed where it was
      */
     static Plan migrateOrSplit(Pfn folio, int node, Plan ifNotMigrated) {
         return withState(m -> {
@@ -53,7 +58,7 @@ final class MigrationPlans {
         });
     }
 
-    /** Migrates a whole folio to a NUMA node. */
+    /** Migrates a whole folio to a NUMA node. {@code ifNotMigrated} runs if it cannot be isolated, or does not move. */
     private static Plan migrate(Pfn folio, int node, Plan ifNotMigrated) {
         return firstThatCanRun(
                 sequence(
@@ -80,11 +85,12 @@ final class MigrationPlans {
     }
 
     /**
-     * Migrates an isolated folio on a machine with dynamic tag storage, where the blocks that store tags may hold
-     * ordinary pages instead. The destination must be able to have tags, and its block must hold no pages.
+     * Migrates an isolated folio out of tag storage. Tag storage is RAM that is reserved for tags. Some machines lend
+     * its unused blocks to ordinary pages, and must move these pages away to get a block back.
      */
     static Plan evacuate(Pfn folio) {
         return sequence(
+                // The destination must be able to have tags, and the block for its tags must not be lent out.
                 moveIsolated(folio, (m, page) -> m.taggable(page) && m.empty(m.block(page))),
                 runOp(new Migrate.Finish(folio)));
     }
@@ -101,7 +107,9 @@ final class MigrationPlans {
                     m.folio(folio).order(), isAllowedDestination, to -> new Migrate.Copy(folio, to));
             return sequence(
                     unmap(rmap),
+                    // Allocate the destination and copy to it. A test may make that allocation fail.
                     ifPossible(orInjectedFailure(copy, runOp(new Migrate.Copy(folio, Allocation.FAILED)))),
+                    // Replace the folio by the copy. If that has not succeeded, discard the copy.
                     runOpIfPossible(new Migrate.Move(folio, /* busy= */ false)),
                     runOpIfPossible(new Migrate.Undo(folio)),
                     remap(rmap));
@@ -109,8 +117,8 @@ final class MigrationPlans {
     }
 
     /**
-     * Splits a folio into folios of an order. Zero-filled pages are then replaced by the zero page. The plan cannot run
-     * if the folio is free, pinned, or no larger than that order.
+     * Splits the folio that contains {@code page} into folios of the given order. Zero-filled pages are then replaced
+     * by the zero page. The plan cannot run if the folio is free, pinned, or no larger than that order.
      */
     static Plan split(Pfn page, int order) {
         return withState(m -> {
@@ -121,6 +129,7 @@ final class MigrationPlans {
             // Isolate and unmap the folio, split it, map the pieces again, and release each piece.
             return sequence(
                     runOp(new Migrate.Isolate(rmap.head())),
+                    // Linux loses tags when it splits a partly tagged folio. The model does not, so record that.
                     isPartlyTagged(m, rmap.head()) ? recordModelLimit(PlanLimit.SPLIT_OF_PARTLY_TAGGED) : DO_NOTHING,
                     splitPmds(rmap),
                     unmap(rmap),
@@ -143,8 +152,8 @@ final class MigrationPlans {
     }
 
     /**
-     * Replaces the folio's mappings with migration entries, one by one. A pin fails the unmapping, so a pinned folio
-     * gets only one attempt.
+     * Replaces the folio's mappings with migration entries, one by one. For a pinned folio that attempt fails, and a
+     * loop would never end. So a pinned folio gets only one attempt.
      */
     private static Plan unmap(Rmap rmap) {
         // At the first address where that is possible, unmap a whole PMD, or else one PTE.

@@ -15,10 +15,15 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds the {@link Plan} of move_pages(2). Linux collects folios into a batch until it meets an address that it skips,
- * and then migrates the batch. If a folio of the batch cannot be moved, the call ends there.
+ * Builds the {@link Plan} of move_pages(2), which says which operations of the specification (the model) this call of a
+ * litmus test runs.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>Linux collects folios into a batch until it meets an address that it skips, and then migrates the batch. If a
+ * folio of the batch could not be moved, the call ends after that batch. The plan migrates each folio at once, and only
+ * remembers whether the current batch has had a failure.
+ *
+ * <p>The combinators come from {@link Plans}. In {@code prefer(a, b)}, {@code a} is Linux's normal choice, and a kernel
+ * would also be free to choose {@code b}. {@code m} is always the state of the model.
  *
  * @param range the pages that the call names
  * @param node the NUMA node to move to
@@ -56,9 +61,10 @@ record MovePagesPlans(PageRange range, int node, boolean onlyExclusive) {
     }
 
     /**
-     * The plan of the call from one of its addresses on.
+     * The plan for the rest of the call.
      *
-     * @param previous the folio at the address before, if it is in the current batch
+     * @param index the position of the next address in the list that the call passes
+     * @param previous the folio at the preceding address, or null at the start of a batch
      * @param batchHasFailed whether a folio of the current batch could not be moved
      */
     private Plan moveFrom(int index, @Nullable Pfn previous, boolean batchHasFailed) {
@@ -69,19 +75,26 @@ record MovePagesPlans(PageRange range, int node, boolean onlyExclusive) {
         Va va = range.va().plus(index * range.len() / count);
         return withState(m -> {
             Pfn folio = folioAt(m, va);
-            // Skipping an address ends the batch, and also the call if the batch has failed.
+            // Skipping an address ends the batch. If the batch has had a failure, the whole call ends.
             Plan skip = batchHasFailed ? DO_NOTHING : moveInNewBatch(index + 1);
+            // Skip an address that has no page, or whose folio the batch already has.
             if (folio == null || folio.equals(previous)) {
                 return skip;
             }
-            // Move this folio, and go on with the next address. If the folio stays, the call's result is unknown.
+            // Move this folio, and go on with the next address. If the folio does not move, the model cannot tell what
+            // the call returns.
+            Plan ifNotMigrated = report(Remark.Kind.RESULT, Remark.UNKNOWN);
             Plan migration = sequence(
-                    MigrationPlans.migrateOrSplit(folio, node, report(Remark.Kind.RESULT, Remark.UNKNOWN)),
+                    MigrationPlans.migrateOrSplit(folio, node, ifNotMigrated),
                     withState(after -> moveFrom(index + 1, folio, batchHasFailed || isOnOtherNode(after, va))));
-            // Linux usually skips a folio that is on the node already, and a shared folio if onlyExclusive is set.
+            // Linux usually skips a folio that is on the node already.
             Plan preferSkip = prefer(skip, migration);
-            Plan byNode = Allocation.nodeOf(m, folio) == node ? preferSkip : prefer(migration, skip);
-            return onlyExclusive ? Rmap.of(m, folio).ifSeemsSharedElse(preferSkip, byNode) : byNode;
+            Plan moveUnlessOnNode = Allocation.nodeOf(m, folio) == node ? preferSkip : prefer(migration, skip);
+            if (!onlyExclusive) {
+                return moveUnlessOnNode;
+            }
+            // With onlyExclusive, Linux usually also skips a folio that it considers shared.
+            return Rmap.of(m, folio).ifSeemsSharedElse(/* shared= */ preferSkip, /* exclusive= */ moveUnlessOnNode);
         });
     }
 

@@ -24,14 +24,16 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 
 /**
- * Builds the {@link Plan} of mremap(2). The plan imitates the executor, which makes the calls of a test on a real
- * kernel: after an injected allocation failure, the call is made again.
+ * Builds the {@link Plan} of mremap(2), which says which operations of the specification (the model) this call of a
+ * litmus test runs. On a real kernel, a program called the executor makes the test's calls. It repeats an mremap that
+ * has failed because the test injected an allocation failure. The plan does the same.
  *
- * <p>In the specification, a long call begins with one operation, such as {@code Mremap}, which records the range.
- * Further operations, such as {@code MovePte}, then each handle the next PTE or batch of that range, and are rejected
- * once none is left.
+ * <p>In the specification, an mremap begins with the operation {@code Mremap}, which records the range. Further
+ * operations, such as {@code MovePte}, then each handle the next PTE or batch of that range, and are rejected once none
+ * is left.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>{@code sequence}, {@code runOp} and the other combinators come from {@link Plans}. {@code m} is always the state
+ * of the model.
  */
 final class MremapPlans {
     private MremapPlans() {}
@@ -65,9 +67,10 @@ final class MremapPlans {
         MmId mm = range.mm();
         Op moveBatch = new Batch.Move(mm);
         Plan moveOnePte = runOp(new Mremap.MovePte(mm, Op.Alloc.OK));
-        // After the failure, the same steps move the PTEs back.
-        Plan failAndRollBack = sequence(
-                runOp(new Mremap.MovePte(mm, Op.Alloc.FAILS)), VmaPlans.pteLoop(moveBatch, moveOnePte, Plans::repeat));
+        // pteLoop() makes the plan for one round, which moves a batch or a single PTE. Its last argument turns that
+        // round into a loop. Once a MovePte has failed, the same operations move the PTEs back.
+        Plan rollBack = VmaPlans.pteLoop(moveBatch, moveOnePte, Plans::repeat);
+        Plan failAndRollBack = sequence(runOp(new Mremap.MovePte(mm, Op.Alloc.FAILS)), rollBack);
         Plan afterFailure = sequence(failAndRollBack, mremap(call, range));
         Plan afterSuccess = call.has(Arg.DONTUNMAP)
                 ? keepSourceMapped(range, m.mm(mm).vmas().at(range.va()))
@@ -90,8 +93,9 @@ final class MremapPlans {
     }
 
     /**
-     * {@code MREMAP_DONTUNMAP}: the source stays mapped and empty. The model maps it anew, which works only for a
-     * private anonymous VMA that is not locked and has no fork advice.
+     * {@code MREMAP_DONTUNMAP}: the source stays mapped and empty. The model's mremap always unmaps the source, so the
+     * plan maps it anew. That works only for a private anonymous VMA that is not locked, and has no advice such as
+     * {@code MADV_DONTFORK}.
      */
     private static Plan keepSourceMapped(PageRange range, Vma vma) {
         // This constructor makes a private anonymous VMA with no other attributes.
@@ -103,21 +107,22 @@ final class MremapPlans {
 
     /**
      * An mremap whose source and destination overlap. Linux refuses that, so the executor moves the pages to a
-     * temporary address, and from there to the destination. The plan uses the highest temporary address at which each
-     * page keeps its offset in a folio.
+     * temporary address, and from there to the destination. The plan puts the temporary range as high as possible. It
+     * moves the pages up by a multiple of the largest folio size, so that large folios stay aligned.
      */
     private static Plan mremapInTwoMoves(Machine m, Call call) {
         int folioPages = 1 << m.bounds().order();
-        int pagesAbove = m.bounds().vas() - call.range().end();
-        int distance = pagesAbove / folioPages * folioPages; // rounded down to whole folios
+        int pagesAboveSource = m.bounds().vas() - call.range().end();
+        int distance = pagesAboveSource / folioPages * folioPages; // rounded down to whole folios
         int temporary = call.va() + distance;
+        // If the call shrinks the range, only the second move does so.
         Call toTemporary = call.with(Arg.TO, temporary).with(Arg.SHRINK, 0);
         Call toDestination = call.with(Arg.VA, temporary);
         PageRange temporaryRange = PageRange.of(toDestination);
-        boolean isFree = temporary >= call.destination().end()
+        boolean isTemporaryRangeFree = temporary >= call.destination().end()
                 && temporaryRange.pages().stream()
                         .noneMatch(m.mm(temporaryRange.mm()).vmas()::has);
-        if (!isFree || call.has(Arg.GROW) || call.has(Arg.DONTUNMAP)) {
+        if (!isTemporaryRangeFree || call.has(Arg.GROW) || call.has(Arg.DONTUNMAP)) {
             return unsupported("this mremap to an overlapping range");
         }
         return sequence(mremap(toTemporary, PageRange.of(call)), mremap(toDestination, temporaryRange));

@@ -30,38 +30,40 @@ import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The reverse of {@link CallPlans}: maps an operation of the specification to a call of a litmus test. For example, the
- * operation {@code Munmap} maps to the call {@code munmap}. Running that call on the model takes the same operation
- * with the same arguments. A test checks this for each kind of operation.
+ * Maps an operation of the specification to the call of a litmus test that performs it. A call is a system call or a
+ * memory access. For example, the operation {@code Munmap} maps to the call {@code munmap}.
+ *
+ * <p>This is the reverse of {@link CallPlans}, which turns a call into operations. A unit test checks the round trip:
+ * running the call on the model must perform the original operation, with the same arguments.
  */
 public final class OpCalls {
     private OpCalls() {}
 
     /**
-     * Returns the call that an operation makes or begins. Null for an internal step of the kernel, and for an operation
-     * that needs several calls.
+     * Returns the call that performs an operation, or that begins with it. Returns null if the operation is an internal
+     * step of the kernel, or if it needs several calls.
      */
     public static @Nullable Call of(Op op) {
         if (op instanceof Load o) {
-            return callOn(CallType.LOAD, o.mm(), o.va(), 1);
+            return callOn(CallType.LOAD, o.mm(), o.va(), /* len= */ 1);
         } else if (op instanceof Ldg o) {
-            return callOn(CallType.LDG, o.mm(), o.va(), 1).with(Arg.GRANULE, o.granule());
+            return callOn(CallType.LDG, o.mm(), o.va(), /* len= */ 1).with(Arg.GRANULE, o.granule());
         } else if (op instanceof Store o) {
-            return callOn(CallType.STORE, o.mm(), o.va(), 1).with(Arg.DATA, o.data());
+            return callOn(CallType.STORE, o.mm(), o.va(), /* len= */ 1).with(Arg.DATA, o.data());
         } else if (op instanceof Stg o) {
-            return callOn(CallType.STG, o.mm(), o.va(), 1)
+            return callOn(CallType.STG, o.mm(), o.va(), /* len= */ 1)
                     .with(Arg.GRANULE, o.granule())
                     .with(Arg.TAG, o.tag());
         } else if (op instanceof Ptrace.Peek o) {
-            return callOn(CallType.PTRACE_PEEK, o.mm(), o.va(), 1).with(Arg.GRANULE, o.granule());
+            return callOn(CallType.PTRACE_PEEK, o.mm(), o.va(), /* len= */ 1).with(Arg.GRANULE, o.granule());
         } else if (op instanceof Ptrace.Poke o) {
-            return callOn(CallType.PTRACE_POKE, o.mm(), o.va(), 1)
+            return callOn(CallType.PTRACE_POKE, o.mm(), o.va(), /* len= */ 1)
                     .with(Arg.GRANULE, o.granule())
                     .with(Arg.TAG, o.tag());
         } else if (op instanceof GupWrite o) {
-            return callOn(CallType.VM_WRITE, o.mm(), o.va(), 1).with(Arg.DATA, o.data());
+            return callOn(CallType.VM_WRITE, o.mm(), o.va(), /* len= */ 1).with(Arg.DATA, o.data());
         } else if (op instanceof Dma o) {
-            return callOn(CallType.DMA, o.mm(), o.va(), 1).with(Arg.DATA, o.data());
+            return callOn(CallType.DMA, o.mm(), o.va(), /* len= */ 1).with(Arg.DATA, o.data());
         }
         return systemCall(op);
     }
@@ -86,16 +88,21 @@ public final class OpCalls {
         } else if (op instanceof Munlock o) {
             return callOn(CallType.MUNLOCK, o.mm(), o.va(), o.len());
         } else if (op instanceof LazyFree.Mark o) {
-            return callOn(CallType.FREE, o.mm(), o.va(), 1);
+            return callOn(CallType.FREE, o.mm(), o.va(), /* len= */ 1);
         } else if (op instanceof Fork o) {
-            return callOn(CallType.FORK, o.mm(), Va.of(0), 1)
-                    .with(Arg.CHILD, o.child().index());
+            return callOfProcess(CallType.FORK, o.mm()).with(Arg.CHILD, o.child().index());
         } else if (op instanceof Exit o) {
-            return callOn(CallType.EXIT, o.mm(), Va.of(0), 1);
+            return callOfProcess(CallType.EXIT, o.mm());
         }
         return null;
     }
 
+    /** A call that takes no range. The address and the length are only placeholders. */
+    private static Call callOfProcess(CallType type, MmId mm) {
+        return callOn(type, mm, Va.of(0), /* len= */ 1);
+    }
+
+    /** A call by the process {@code mm} on {@code len} pages from {@code va} on. */
     private static Call callOn(CallType type, MmId mm, Va va, int len) {
         return Call.of(type).with(Arg.MM, mm.index()).with(Arg.VA, va.index()).with(Arg.LEN, len);
     }

@@ -26,9 +26,11 @@ import java.util.function.Predicate;
 
 /**
  * A range of virtual pages in one process. Its methods build a {@link Plan} that runs over the range: page by page,
- * folio by folio, or in parts between holes, as the system calls do.
+ * folio by folio, or in parts between holes, as the system calls do. A plan says which operations of the specification
+ * (the model) a call of a litmus test runs.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>{@code sequence}, {@code withState} and the other combinators come from {@link Plans}. {@code m} is always the
+ * state of the model.
  *
  * @param va the first page
  * @param len the number of pages
@@ -69,7 +71,10 @@ record PageRange(MmId mm, Va va, int len) {
         return forEach(m -> folios(m).stream().distinct().toList(), plan);
     }
 
-    /** Whether one VMA maps all of a folio here, in order. Only then does madvise(2) see it as one batch. */
+    /**
+     * Whether this range maps all pages of a folio, in order and within one VMA. Only then does madvise(2) handle the
+     * folio as one batch.
+     */
     boolean mapsWholeFolio(Machine m, Pfn folio) {
         int size = m.pagesOf(folio).size();
         List<Va> possibleStarts = pages().subList(0, Math.max(0, len - size + 1));
@@ -102,8 +107,9 @@ record PageRange(MmId mm, Va va, int len) {
     }
 
     /**
-     * Runs a plan on the mapped parts, as madvise(2) does. A VMA that {@code refuses} ends the call with EINVAL. A hole
-     * is skipped, but makes the result ENOMEM.
+     * Runs a plan on the mapped parts, as madvise(2) does. A hole is skipped, but makes the result ENOMEM.
+     *
+     * @param refuses selects the VMAs that refuse the advice. The call ends with EINVAL at the first of them
      */
     Plan adviseMappedParts(Predicate<Vma> refuses, Function<PageRange, Plan> plan) {
         return forEachPart(refuses, plan, report(Remark.Kind.RESULT, "ENOMEM"));
@@ -119,7 +125,7 @@ record PageRange(MmId mm, Va va, int len) {
         return forEachPart(vma -> false, plan, DO_NOTHING);
     }
 
-    /** Runs a plan for each VMA's part of these pages. */
+    /** Splits this range at the boundaries of VMAs, and runs a plan for each mapped piece. */
     Plan forEachVma(BiFunction<Vma, PageRange, Plan> plan) {
         return withState(m -> {
             IdMap<Va, Vma> vmas = m.mm(mm).vmas();
@@ -129,9 +135,10 @@ record PageRange(MmId mm, Va va, int len) {
             while (vma != null && size < len && Objects.equals(vma.plus(size), vmas.get(va.plus(size)))) {
                 size++;
             }
+            // Handle the first VMA, and then the rest of the range by recursion.
             return sequence(
                     vma == null ? DO_NOTHING : plan.apply(vma, new PageRange(mm, va, size)),
-                    size == len ? DO_NOTHING : new PageRange(mm, va.plus(size), len - size).forEachVma(plan));
+                    size == len ? DO_NOTHING : withoutFirstPages(size).forEachVma(plan));
         });
     }
 
@@ -153,11 +160,14 @@ record PageRange(MmId mm, Va va, int len) {
                 // The very first page is in a VMA that refuses the call.
                 return endCallWith("EINVAL");
             }
+            // Handle the first part, and then the rest of the range by recursion.
             return sequence(
                     startsWithHole ? atHole : plan.apply(new PageRange(mm, va, size)),
-                    size == len
-                            ? DO_NOTHING
-                            : new PageRange(mm, va.plus(size), len - size).forEachPart(refuses, plan, atHole));
+                    size == len ? DO_NOTHING : withoutFirstPages(size).forEachPart(refuses, plan, atHole));
         });
+    }
+
+    private PageRange withoutFirstPages(int count) {
+        return new PageRange(mm, va.plus(count), len - count);
     }
 }

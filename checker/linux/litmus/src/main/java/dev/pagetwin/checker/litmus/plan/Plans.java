@@ -12,16 +12,17 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The combinators from which every {@link Plan} is built. For example, this plan begins an munmap and then zaps PTEs
- * until none is left:
+ * The combinators from which every {@link Plan} is built. A plan says which operations of the specification (the model)
+ * one call of a litmus test runs. For example, this plan begins an munmap and then zaps PTEs until none is left:
  *
  * <pre>{@code
  * sequence(runOp(new Munmap(mm, va, len)), repeat(runOp(new Zap(mm))))
  * }</pre>
  *
  * <p>A plan is a function {@code (m, kernel) -> moves}. It gets the state of the model and a description of the kernel
- * under test, and returns every {@link PlanMove} that may come next. The search explores each of these moves. A plan
- * <em>can run</em> if it returns at least one move.
+ * to imitate, and returns every {@link PlanMove} that may come next. A move has three parts: the values to report
+ * (remarks), at most one operation, and the plan that remains afterwards. The code that runs the test explores each
+ * move. A plan <em>can run</em> if it returns at least one move.
  */
 final class Plans {
     /** Can always run, and has no effect. */
@@ -40,7 +41,10 @@ final class Plans {
     private static final Set<Rejection> LOCK_IS_HELD =
             EnumSet.of(Rejection.MMAP_LOCKED, Rejection.PTE_LOCKED, Rejection.TAGS_LOCKED, Rejection.STORAGE_LOCKED);
 
-    /** The plans without an operation. Only {@code DO_NOTHING} lets the next part of a sequence begin. */
+    /**
+     * The plans without an operation. Each has a single move, whose remaining plan is the same constant. A sequence
+     * goes on to its next part after {@code DO_NOTHING}, but not after the other two.
+     */
     private enum NoOperation implements Plan {
         DO_NOTHING,
         WAIT,
@@ -83,7 +87,7 @@ final class Plans {
         return ifPossible(runOp(op));
     }
 
-    /** Runs {@code plan}. If the test injects allocation failures, {@code failure} is explored too. */
+    /** Runs {@code plan}. If the test makes allocations fail, {@code failure} is explored as an alternative. */
     static Plan orInjectedFailure(Plan plan, Plan failure) {
         Plan injecting = either(plan, sequence(report(Remark.Kind.INJECTED, ""), failure));
         return (m, kernel) -> (kernel.injectsFailure() ? injecting : plan).nextMoves(m, kernel);
@@ -120,19 +124,19 @@ final class Plans {
         return (m, kernel) -> plan.apply(m).nextMoves(m, kernel);
     }
 
-    /** Like {@link #withState}, for a plan that also depends on the kernel under test or on the history of the run. */
+    /** Like {@link #withState}, for a plan that also needs the {@link KernelChoices}. */
     static Plan withStateAndKernel(BiFunction<Machine, KernelChoices, Plan> plan) {
         return (m, kernel) -> plan.apply(m, kernel).nextMoves(m, kernel);
     }
 
-    /** Runs the plan if the test holds when this point is reached, and otherwise does nothing. */
-    static Plan when(Predicate<Machine> test, Plan plan) {
-        return when(test, plan, DO_NOTHING);
+    /** Runs the plan if the condition holds when this point is reached, and otherwise does nothing. */
+    static Plan when(Predicate<Machine> condition, Plan plan) {
+        return when(condition, plan, DO_NOTHING);
     }
 
-    /** Runs {@code plan} if the test holds when this point is reached, and {@code otherwise} if it does not. */
-    static Plan when(Predicate<Machine> test, Plan plan, Plan otherwise) {
-        return withState(m -> test.test(m) ? plan : otherwise);
+    /** Runs {@code plan} if the condition holds when this point is reached, and {@code otherwise} if it does not. */
+    static Plan when(Predicate<Machine> condition, Plan plan, Plan otherwise) {
+        return withState(m -> condition.test(m) ? plan : otherwise);
     }
 
     /** Repeats a plan as long as it can run. Each round must run an operation. */
@@ -141,9 +145,9 @@ final class Plans {
         return ifPossible(sequence(round, withState(m -> repeat(round))));
     }
 
-    /** Repeats a plan as long as the test holds. Each round must run an operation. */
-    static Plan repeatWhile(Predicate<Machine> test, Plan round) {
-        return withState(m -> test.test(m) ? sequence(round, repeatWhile(test, round)) : DO_NOTHING);
+    /** Repeats a plan as long as the condition holds. Each round must run an operation. */
+    static Plan repeatWhile(Predicate<Machine> condition, Plan round) {
+        return withState(m -> condition.test(m) ? sequence(round, repeatWhile(condition, round)) : DO_NOTHING);
     }
 
     /** Computes a list of items from the current state, and then runs one plan for each item in turn. */
@@ -153,7 +157,7 @@ final class Plans {
 
     // ---- choices
 
-    /** Explores all of the plans. Used where timing decides in Linux. */
+    /** Explores each of the plans as an alternative. Used where Linux's behaviour depends on timing. */
     static Plan either(Plan... plans) {
         return (m, kernel) -> {
             List<PlanMove> moves = new ArrayList<>();
@@ -165,7 +169,8 @@ final class Plans {
     }
 
     /**
-     * Explores the plans among which Linux picks by state that the model lacks, such as the order of an rmap walk.
+     * Explores alternatives where Linux's behaviour depends on state that the model lacks, such as the order of an rmap
+     * walk.
      *
      * @param state a key for that state. Within one call, Linux makes the same pick for equal keys
      */
@@ -175,8 +180,9 @@ final class Plans {
     }
 
     /**
-     * A choice that is up to the kernel's policy. The usual policy runs the first plan that can run. A check that
-     * allows every policy ({@link KernelChoices#triesEveryPolicy}) explores all of the plans.
+     * A choice in which each of the plans is correct, so that the kernel's policy decides. Linux's usual policy runs
+     * the first plan that can run, and litmus tests follow that policy. A check of a real kernel against the model
+     * accepts every policy ({@link KernelChoices#triesEveryPolicy}), and so explores all of the plans.
      */
     static Plan prefer(Plan... plans) {
         return (m, kernel) -> (kernel.triesEveryPolicy() ? either(plans) : firstThatCanRun(plans)).nextMoves(m, kernel);
@@ -192,9 +198,9 @@ final class Plans {
         return prefer(DO_NOTHING, plan);
     }
 
-    /** The usual policy runs the plan only if the test holds. Another policy may do the opposite. */
-    static Plan usuallyIf(Predicate<Machine> test, Plan plan) {
-        return when(test, usually(plan), usuallyNot(plan));
+    /** The usual policy runs the plan only if the condition holds. Another policy may do the opposite. */
+    static Plan usuallyIf(Predicate<Machine> condition, Plan plan) {
+        return when(condition, usually(plan), usuallyNot(plan));
     }
 
     /** Runs the plan for the kernel's release. A check that allows every policy explores both plans. */
@@ -220,7 +226,10 @@ final class Plans {
         return sequence(report(Remark.Kind.RESULT, result), NoOperation.END_OF_CALL);
     }
 
-    /** Records that the run has met a known difference between the model and Linux. The call goes on. */
+    /**
+     * Records that a known difference between the model and Linux matters here. The call goes on, but the values that
+     * the difference affects are reported as unknown.
+     */
     static Plan recordModelLimit(PlanLimit limit) {
         return (m, kernel) -> List.of(new PlanMove(List.of(Remark.meeting(limit)), /* op= */ null, DO_NOTHING));
     }

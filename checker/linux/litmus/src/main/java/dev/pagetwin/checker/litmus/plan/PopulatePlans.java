@@ -24,9 +24,13 @@ import java.util.List;
 
 /**
  * Builds the {@link Plan}s of the calls that fault pages in without accessing them: {@code MADV_POPULATE_READ} and
- * {@code MADV_POPULATE_WRITE}, the populating part of mmap, mlock and mprotect, and {@code MADV_SOFT_OFFLINE}.
+ * {@code MADV_POPULATE_WRITE}, the populating part of mmap, mlock and mprotect, and {@code MADV_SOFT_OFFLINE}. A plan
+ * says which operations of the specification (the model) a call of a litmus test runs.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>{@code faults.thenAccess(access, onSignal)} takes page faults until the PTE permits the access, and then runs
+ * {@code access}. If the access is refused, the plan from {@code onSignal} runs instead. The other combinators come
+ * from {@link Plans}: {@code either}, for example, explores all its alternatives. {@code m} is always the state of the
+ * model.
  *
  * @param range the pages that the call names
  * @param sizes the folio sizes that a fault may allocate
@@ -39,7 +43,8 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
 
     /** Faults in one page for {@link #populate}. A failed allocation or a signal becomes an error. */
     private Plan populatePage(Va va, boolean write) {
-        FaultPlans faults = new FaultPlans(range.mm(), va, write, sizes, endCallWith("ENOMEM"));
+        FaultPlans faults =
+                new FaultPlans(range.mm(), va, write, sizes, /* afterFailedAllocation= */ endCallWith("ENOMEM"));
         return faults.thenAccess(
                 write ? touchForWrite(va) : DO_NOTHING,
                 signalName -> endCallWith(signalName.equals("SIGBUS") ? "EFAULT" : "EINVAL"));
@@ -90,7 +95,9 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
 
     /** {@code MADV_SOFT_OFFLINE}: faults the page in, and migrates it to another physical page. */
     Plan softOffline() {
-        Plan onSmallZeroPage = onLinux612Or73(endCallWith("EIO"), endCallWith("ENOTRECOVERABLE"));
+        // The zero page cannot be taken offline. The error depends on the release.
+        Plan onSmallZeroPage =
+                onLinux612Or73(/* onLinux612= */ endCallWith("EIO"), /* onLinux73= */ endCallWith("ENOTRECOVERABLE"));
         // The huge zero page gives EIO on both releases. The model cannot tell the huge zero page from the small zero
         // page, so with THP either result is possible.
         Plan onZeroPage = sizes.hasPmdSize() ? either(onSmallZeroPage, endCallWith("EIO")) : onSmallZeroPage;
@@ -120,17 +127,18 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
 
     /**
      * Dirties the folio behind a clean PTE, as Linux does when it populates for writing ({@code FOLL_TOUCH}). The model
-     * has no operation for that, so the plan writes the page's own data again, and waits if it cannot do so yet.
+     * has no operation that only dirties a folio, so the plan overwrites the page with its own data. If that write
+     * cannot run yet, the plan waits for another task.
      */
     private Plan touchForWrite(Va va) {
         return withState(m -> {
             Pte.Present pte = m.mm(range.mm()).presentAt(va);
-            return pte.dirty()
-                    ? DO_NOTHING
-                    : firstThatCanRun(
-                            runOp(new GupWrite(
-                                    range.mm(), va, m.page(pte.page()).data())),
-                            WAIT);
+            if (pte.dirty()) {
+                return DO_NOTHING;
+            }
+            Plan rewriteData =
+                    runOp(new GupWrite(range.mm(), va, m.page(pte.page()).data()));
+            return firstThatCanRun(rewriteData, WAIT);
         });
     }
 

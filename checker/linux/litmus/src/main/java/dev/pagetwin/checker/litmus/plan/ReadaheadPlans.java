@@ -18,11 +18,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds the {@link Plan} that reads neighbouring pages along with the page of a swap fault ({@code swapin_readahead}).
- * The model cannot predict which: Linux sizes its window by earlier hits, and its slots are in another order than the
- * model's. So for each neighbour the plan explores both reading it and leaving it in swap.
+ * Builds the {@link Plan} of swap readahead ({@code swapin_readahead}), which reads neighbouring pages along with the
+ * page of a swap fault. A plan says which operations of the specification (the model) a call of a litmus test runs.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>The model cannot predict which neighbours Linux reads. Linux sizes its window by earlier hits, and it allocates
+ * slots in a different order than the model. So for each possible neighbour, the plan explores both reading it and
+ * leaving it in swap.
+ *
+ * <p>{@code either}, {@code forEach} and the other combinators come from {@link Plans}. {@code m} is always the state
+ * of the model.
  *
  * @param va the address of the fault
  */
@@ -30,26 +34,32 @@ record ReadaheadPlans(MmId mm, Va va) {
     /** The default {@code vm.page-cluster} allows windows of 8 pages. */
     private static final int WINDOW = 8;
 
-    /** Each neighbour doubles the number of outcomes. With more than this, none is read, and a limit is recorded. */
+    /**
+     * The most neighbours that the plan explores, since each doubles the number of outcomes. With more neighbours, the
+     * plan reads none, and records a {@link PlanLimit}: a known difference from Linux. The values that readahead could
+     * affect are then reported as unknown.
+     */
     private static final int MAX_NEIGHBOURS = 3;
 
-    /** What follows the read of a fault's own page into the swap cache. */
+    /** The readahead that follows once the faulting page has been read into the swap cache. */
     Plan afterRead() {
         return withStateAndKernel(this::readNeighbours);
     }
 
     private Plan readNeighbours(Machine m, KernelChoices kernel) {
         boolean isSynchronous = m.bounds().profile().device() == Profile.Device.SYNC;
-        // On a synchronous device, readahead changes later anonymous faults: they no longer bypass the swap cache.
-        boolean changesFaults =
+        // On a synchronous device, an anonymous fault bypasses the swap cache, unless readahead has put its page there.
+        // So readahead can then change later faults too, and a limit that makes more values unknown applies.
+        boolean changesLaterFaults =
                 isSynchronous && m.mms().any(space -> space.ptes().any(Pte.Swap.class::isInstance));
-        PlanLimit limit = changesFaults ? PlanLimit.WIDE_READAHEAD_FROM_RAM : PlanLimit.WIDE_READAHEAD;
+        PlanLimit limit = changesLaterFaults ? PlanLimit.WIDE_READAHEAD_FROM_RAM : PlanLimit.WIDE_READAHEAD;
         // Linux 7.3 reads nothing ahead from a synchronous device.
         boolean hasNoReadahead = isSynchronous && kernel.followsLinux73();
-        // Once the run has met the limit, the facts that readahead affects are unknown anyway.
+        // If the limit was recorded earlier in this run, the values that readahead affects are unknown anyway.
         if (hasNoReadahead || kernel.hasMetLimit(limit)) {
             return DO_NOTHING;
         }
+        // If Linux reads ahead by slot, any slot of the model may be a neighbour. Shmem always reads ahead by slot.
         boolean isShmem = m.offset(mm, va) != null;
         List<SlotId> slots = switch (kernel.readahead()) {
             case NONE -> List.of();
