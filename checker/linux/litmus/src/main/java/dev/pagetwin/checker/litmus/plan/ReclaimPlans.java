@@ -43,15 +43,20 @@ import java.util.stream.IntStream;
  *   <li>A shmem page is unmapped, and then dropped or swapped out.
  * </ul>
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model. {@code busy} is
- * false in all operations here: no other task holds a temporary reference to the folio.
+ * <p>A plan says which operations of the specification Linux runs, and in what order. It <em>can run</em> if the
+ * current state allows its next operation. Among the combinators of {@link Plans}, {@code either} explores all of its
+ * arguments. {@code prefer} normally takes the first argument that can run, but allows a kernel to take another. {@code
+ * usually(p)} prefers {@code p} to doing nothing, and {@code usuallyNot(p)} is the opposite.
+ *
+ * <p>{@code m} is always the state of the model. {@code busy} is false in all operations here: no other task holds a
+ * temporary reference to the folio.
  */
 public final class ReclaimPlans {
     private ReclaimPlans() {}
 
     /**
-     * One visit of {@code shrink_folio_list} to a folio. A lazyfree folio that was written again stays until the next
-     * visit.
+     * One pass of {@code shrink_folio_list} over a folio. A lazyfree folio that was written again stays in memory until
+     * the next pass.
      */
     static Plan reclaim(Pfn folio) {
         return withState(m -> {
@@ -76,7 +81,7 @@ public final class ReclaimPlans {
             return whole;
         }
         // The pages are listed from m, the state before the split, in which they still form one folio.
-        Plan reclaimEachPage = forEach(afterSplit -> m.pagesOf(folio), page -> ifPossible(reclaim(page)));
+        Plan reclaimEachPage = forEach(unused -> m.pagesOf(folio), page -> ifPossible(reclaim(page)));
         Plan inPieces = sequence(MigrationPlans.split(folio, /* order= */ 0), reclaimEachPage);
         // A folio that is queued for a deferred split is usually split first, but may also be swapped out whole.
         Plan wholeUnlessQueued = rmap.isQueuedForSplit(m) ? prefer(inPieces, whole) : whole;
@@ -86,47 +91,56 @@ public final class ReclaimPlans {
     /** Swaps out an anonymous folio: allocates its slots unless it has some, unmaps it, writes it and frees it. */
     private static Plan swapOutWhole(Pfn folio, int order, Rmap rmap) {
         Function<SlotId, Op> addToSlot = slot -> new Reclaim.AddToSwap(folio, slot);
+        // The folio's virtual page number is a hint, which gives neighbouring pages adjacent slots.
         Plan addToSwap = withState(m -> Allocation.withFreeSlots(order, rmap.firstMappedPageIndex(m), addToSlot));
         return sequence(
-                // A folio that has its slots already is only isolated. Any other folio gets slots.
+                // Isolate can run only if the folio has its slots already. Otherwise addToSwap allocates them, and
+                // isolates the folio too.
                 firstThatCanRun(runOp(new Reclaim.Isolate(folio)), addToSwap),
                 MigrationPlans.splitPmds(rmap),
-                // The model is known to differ from Linux for a KSM page with several mappings.
+                // Linux copies a KSM page with several mappings when it comes back from swap, and the model does not.
+                // Record that, so that the results that it affects are reported as unknown.
                 when(m -> m.folio(folio).ksm() && m.mappings(folio) > 1, recordModelLimit(PlanLimit.KSM_PAGE_IN_SWAP)),
                 rmap.walkUntilLocked(ReclaimPlans::unmapToSwap),
                 writeAndFree(folio));
     }
 
-    /** Replaces one PTE with a swap entry. That makes two allocations, and either may fail by injection. */
+    /**
+     * Replaces one PTE with a swap entry. {@code Reclaim.Unmap} is told the results of two allocations: the one in
+     * {@code swap_duplicate}, and the one for saving tags. A test that injects failures makes each of them fail in
+     * turn.
+     */
     private static Plan unmapToSwap(MmId mm, Va va) {
         Plan bothSucceed = runOpIfPossible(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.OK));
-        Plan firstFails = runOp(new Reclaim.Unmap(mm, va, Op.Alloc.FAILS, Op.Alloc.OK));
-        Plan secondFails = runOp(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.FAILS));
-        return orInjectedFailure(bothSucceed, either(firstFails, secondFails));
+        Plan swapDuplicateFails = runOp(new Reclaim.Unmap(mm, va, Op.Alloc.FAILS, Op.Alloc.OK));
+        Plan savingTagsFails = runOp(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.FAILS));
+        return orInjectedFailure(bothSucceed, either(swapDuplicateFails, savingTagsFails));
     }
 
     /** Tries to discard a folio after {@code MADV_FREE}. A folio that was written again, or is pinned, stays. */
     private static Plan reclaimLazyFree(Machine m, Pfn folio, Rmap rmap, Plan swapOut) {
         boolean isDirty = m.folio(folio).dirty() || rmap.hasDirtyPte(m);
         boolean mustKeepData = isDirty || m.pinsOfFolio(folio) > 0;
-        // A PMD mapping that cannot be discarded as a whole is split, and its PTEs are tried.
+        // If the data must be kept, a PMD mapping cannot be discarded whole. Linux splits it, and then tries its PTEs.
         Plan splitPmds = mustKeepData ? usually(MigrationPlans.splitPmds(rmap)) : DO_NOTHING;
-        // After the attempt to discard, the visit usually ends. A kernel may also go on to swap the folio out.
+        // After the attempt to discard, the pass usually ends. A kernel may also go on to swap the folio out.
         Plan discard = sequence(splitPmds, discardPtes(rmap), usuallyNot(swapOut));
         // If the folio is clean but pinned, Linux 7.3 does nothing, and the folio stays lazyfree.
-        return mustKeepData && !isDirty ? onLinux612Or73(discard, DO_NOTHING) : discard;
+        boolean isCleanButPinned = mustKeepData && !isDirty;
+        return isCleanButPinned ? onLinux612Or73(discard, DO_NOTHING) : discard;
     }
 
     /**
-     * Clears the PTEs of a lazyfree folio. The first dirty PTE ends the walk and keeps the folio, but the clean PTEs
-     * that were cleared before it are gone.
+     * Clears the PTEs of a lazyfree folio. At the first dirty PTE the walk ends, and the folio is kept. The clean PTEs
+     * that the walk has cleared by then stay cleared.
      */
     private static Plan discardPtes(Rmap rmap) {
         // Visit each address that maps the folio, up to the first address at which Linux gives up.
         return rmap.walkUntil(rmap::stopsDiscard, (mm, va) -> {
             Plan single = runOp(new LazyFree.Discard(mm, va, /* busy= */ false));
             Plan wholeFolio = runOp(new Batch.Discard(mm, va, /* busy= */ false));
-            // Try the first dirty PTE of the batch before its clean PTEs, so that a dirty batch stays mapped.
+            // Linux 7.3 clears a batch of consecutive PTEs together, or not at all. To imitate that, discard the
+            // batch's first dirty PTE if it has one. That fails, and so the whole batch stays mapped.
             Plan batch =
                     withState(m -> runOp(new LazyFree.Discard(mm, firstDirtyInBatch(m, mm, va), /* busy= */ false)));
             // Linux 6.12 goes PTE by PTE where it can. Linux 7.3 tries the whole folio first, and then one batch.
@@ -168,9 +182,12 @@ public final class ReclaimPlans {
                 && m.head(pte.page()).equals(m.head(first.page()));
     }
 
-    /** Unmaps a shmem page. The page is then dropped, moved to the swap cache and written, or put back. */
+    /**
+     * Unmaps a shmem page. If nobody ever wrote to the page, it is then dropped. Otherwise it moves to the swap cache
+     * and is written out. If neither is possible, it is put back on the LRU list.
+     */
     private static Plan swapOutShmem(Pfn folio, Rmap rmap) {
-        // Allocate a slot and move the page to the swap cache. The second plan is the same with a failed allocation.
+        // Allocate a slot and move the page to the swap cache. The second argument adds an injected allocation failure.
         Plan toSwapCache = orInjectedFailure(
                 Allocation.withFreeSlots(/* order= */ 0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.OK)),
                 Allocation.withFreeSlots(/* order= */ 0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.FAILS)));
@@ -194,12 +211,12 @@ public final class ReclaimPlans {
         Plan endWrite = sequence(
                 runOp(new Reclaim.EndWriteback(folio)),
                 usuallyIf(m -> isZeroFilled(m, folio), runOp(new Reclaim.Isolate(folio))));
-        Plan free = runOp(new Reclaim.Drop(folio, /* busy= */ false));
+        Plan freeFolio = runOp(new Reclaim.Drop(folio, /* busy= */ false));
         Plan putBack = runOpIfPossible(new Reclaim.Putback(folio));
-        return sequence(saveTagsAndStartWrite, ifPossible(endWrite), prefer(free, putBack));
+        return sequence(saveTagsAndStartWrite, ifPossible(endWrite), prefer(freeFolio, putBack));
     }
 
-    /** A write to swap in which the allocation for the saved tags fails. Each tagged page may be the first to fail. */
+    /** A write to swap that fails to save the tags. Saving them takes one allocation for each tagged page. */
     private static Plan failToSaveTags(Machine m, Pfn folio) {
         long taggedPages =
                 m.pagesOf(folio).stream().filter(page -> m.page(page).tagged()).count();

@@ -22,7 +22,8 @@ import java.util.function.BiPredicate;
  * builds {@link Plan}s that visit them. The record holds only a range of PFNs, so it still covers the same pages
  * after the folio has been split.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>A plan says which operations of the specification Linux runs, and in what order. If a plan has alternatives, a
+ * test explores each of them. {@link Plans} has the combinators. {@code m} is always the state of the model.
  *
  * @param head the folio's first PFN
  * @param pages the number of its pages
@@ -90,9 +91,9 @@ record Rmap(Pfn head, int pages) {
     /**
      * Whether Linux has marked the folio as partly mapped, which queues it for a deferred split.
      *
-     * <p>A fully mapped folio has that mark too if it is on NUMA node 1 and is mapped by PTEs. In a litmus test, only
-     * migration brings a folio to node 1. Migration unmaps the old folio PTE by PTE, which sets the mark, and the new
-     * folio inherits the mark.
+     * <p>A fully mapped folio can have that mark too. Migration unmaps the old folio PTE by PTE, which sets the mark,
+     * and the new folio inherits it. The model does not record migrations. But in a test, only migration brings a folio
+     * to NUMA node 1. So a folio on node 1 that is mapped by PTEs counts as marked.
      */
     boolean isQueuedForSplit(Machine m) {
         boolean wasMigratedPteByPte = Allocation.nodeOf(m, head) != 0
@@ -100,7 +101,7 @@ record Rmap(Pfn head, int pages) {
         return isPartlyMapped(m) || wasMigratedPteByPte;
     }
 
-    /** Whether locked VMAs map all of the folio. A large folio that lies only partly in one is not mlocked. */
+    /** Whether locked VMAs map all of the folio. A large folio that lies only partly in locked VMAs is not mlocked. */
     boolean isMlocked(Machine m) {
         return addresses(m).stream().filter(address -> isLocked(m, address)).count() >= pages;
     }
@@ -156,24 +157,26 @@ record Rmap(Pfn head, int pages) {
             List<Plan> walks = order.possibleWalks(isLarge).stream()
                     .map(walk -> visit(walk, plan))
                     .toList();
-            // The order depends on kernel state that the model lacks, so each possible walk is explored. Within one
-            // call, choices with equal keys come out the same. So folios in the same VMAs are walked in the same order.
-            return hiddenChoice(List.of(order.stops(), isLarge), walks);
+            // The order depends on kernel state that the model lacks, so hiddenChoice explores each possible walk.
+            // During one system call, it picks the same alternative whenever it gets an equal key. So folios in the
+            // same VMAs are walked in the same order.
+            Object key = List.of(order.stops(), isLarge);
+            return hiddenChoice(key, walks);
         });
     }
 
     /** Runs a plan at each of the addresses that still maps the folio when its turn comes. */
     private Plan visit(List<Address> addresses, BiFunction<MmId, Va, Plan> plan) {
         return forEach(
-                now -> addresses,
+                unused -> addresses,
                 address -> withState(m -> mapsFolio(m, address.mm(), address.va())
                         ? plan.apply(address.mm(), address.va())
                         : DO_NOTHING));
     }
 
     /**
-     * Runs a plan at the first address where it can run. The addresses are looked up anew each time, so repeating this
-     * plan also finds the mappings that fork or mremap adds meanwhile.
+     * Runs a plan at the first address where the current state allows that. The addresses are looked up anew each time.
+     * So a caller that repeats this also finds the mappings that fork or mremap has added meanwhile.
      */
     Plan atFirstPossibleAddress(BiFunction<MmId, Va, Plan> plan) {
         return withState(m -> firstThatCanRun(addresses(m).stream()

@@ -25,33 +25,37 @@ import dev.pagetwin.spec.state.Va;
 /**
  * Builds the {@link Plan} of a fault on a PTE whose page has no tag storage yet.
  *
- * <p>This occurs only on machines with dynamic tag storage. There, the blocks of memory that hold MTE tags may also
- * hold ordinary data pages. Before a page can be tagged, its blocks must be emptied and claimed. If that is not
- * possible, the page is migrated to a frame that can have tags.
+ * <p>This occurs only on machines with dynamic tag storage. The MTE tags of each page belong in fixed <em>blocks</em>
+ * of memory, the page's tag storage. The kernel lends unused blocks out for ordinary data. So before a page can be
+ * tagged, the fault must <em>reserve</em> its storage: migrate the data out of each block, and claim that block. If
+ * that is not possible, the faulting page itself is migrated to a frame that can have tags.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>A plan says which operations of the specification Linux runs, and in what order. It <em>can run</em> if the
+ * current state allows its next operation. {@link Plans} has the combinators. {@code m} is always the state of the
+ * model.
  *
  * @param page the frame that the PTE maps
  */
 record StoragePlans(MmId mm, Va va, Pfn page) {
     /**
-     * Maps the page if it has its storage. Otherwise reserves the storage, or migrates the page. A PMD mapping is split
-     * first.
+     * Maps the page if it has its tag storage. Otherwise reserves the storage, or migrates the page. A PMD mapping is
+     * only split, and the retried access then faults on a PTE.
      *
      * @param retryAccess tries the access again
      * @param refuseAccess runs instead if the page is pinned and still has no storage
      */
     Plan fault(Plan retryAccess, Plan refuseAccess) {
-        // Begin a reservation, and claim its blocks one by one until it has ended.
+        // Begin a reservation, and claim blocks one by one for as long as the process is still reserving.
         Plan reserve = sequence(
                 runOp(new Storage.Reserve(mm, va)),
                 repeatWhile(m -> m.mm(mm).call() instanceof Reserving, withState(this::claimBlock)));
+        // A page that lies in a block of tag storage can never have tags. Evacuate isolates such a page for migration.
         Plan migrateAway = sequence(runOp(new Storage.Evacuate(mm, va)), migrateIfIsolated());
         Plan retryOrRefuse = when(m -> m.pinsOfFolio(page) > 0 && !m.hasStorage(page), refuseAccess, retryAccess);
         return withState(m -> {
-            Va pmd = m.mm(mm).leafOf(va);
-            if (pmd != null) {
-                return sequence(runOp(new Pmd.Split(mm, pmd, /* freeze= */ false)), retryAccess);
+            Va pmdStart = m.mm(mm).leafOf(va); // null unless a PMD maps va
+            if (pmdStart != null) {
+                return sequence(runOp(new Pmd.Split(mm, pmdStart, /* freeze= */ false)), retryAccess);
             }
             Plan mapWithStorage = sequence(runOp(new Storage.Map(mm, va)), retryAccess);
             Plan obtainStorage = m.folio(page).locked() ? WAIT : firstThatCanRun(reserve, migrateAway);
@@ -61,15 +65,17 @@ record StoragePlans(MmId mm, Va va, Pfn page) {
     }
 
     /**
-     * One attempt on the next block of the reservation: migrates the data pages out of it, and claims it. If the block
-     * is still busy after the last attempt, the faulting page is migrated instead.
+     * Makes one attempt to take the next block of the reservation: migrates the data pages out of the block, and claims
+     * it. If the block still holds data after {@link Storage#TRIES} attempts, the faulting page is migrated instead.
      */
     private Plan claimBlock(Machine m) {
         Reserving reservation = m.call(mm, Reserving.class);
+        Pfn block = reservation.next();
         // Migrate each page of the block that can be isolated.
         Plan emptyBlock = forEach(
-                now -> now.frames(reservation.next()),
+                now -> now.frames(block),
                 frame -> ifPossible(sequence(runOp(new Migrate.Isolate(frame)), MigrationPlans.evacuate(frame))));
+        // In the last attempt, Storage.Fail also ends the reservation, and isolates the faulting page.
         boolean isLastAttempt = reservation.tries() + 1 == Storage.TRIES;
         Plan failAsBusy = sequence(
                 runOp(new Storage.Fail(mm, Storage.Why.BUSY)), isLastAttempt ? migrateIfIsolated() : DO_NOTHING);
@@ -81,7 +87,7 @@ record StoragePlans(MmId mm, Va va, Pfn page) {
                         runOp(new Storage.Fail(mm, Storage.Why.NOMEM))));
     }
 
-    /** Completes the migration of the faulting page, if the operation before has isolated it. */
+    /** Migrates the faulting page if {@code Storage.Evacuate} or {@code Storage.Fail} has just isolated it. */
     private Plan migrateIfIsolated() {
         return when(m -> !m.free(page) && m.folio(page).lock() == FolioLock.MIGRATION, MigrationPlans.evacuate(page));
     }

@@ -32,37 +32,47 @@ import dev.pagetwin.spec.state.Va;
  * Builds the {@link Plan} for the last stage of a fault on an anonymous page in swap: the page has been found or read,
  * and is now mapped. Its swap slot may be freed before or after that. {@link SwapInPlans} has the earlier stages.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model. A page is
- * <em>exclusive</em> if it has {@code PG_anon_exclusive}.
+ * <p>A plan says which operations of the specification Linux runs, and in what order. Among the combinators of {@link
+ * Plans}, {@code either} explores all of its arguments. {@code prefer} normally takes the first argument that the state
+ * allows, but lets a kernel take another. {@code usually(p)} prefers {@code p} to doing nothing, and {@code
+ * usuallyNot(p)} is the opposite.
+ *
+ * <p>{@code m} is always the state of the model. {@code op.guard(m)} is null if that state allows the operation. A page
+ * is <em>exclusive</em> if it has {@code PG_anon_exclusive}.
  *
  * @param write whether the access is a write
+ * @param afterFailedAllocation what runs if the fault cannot allocate a page
  */
 record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation) {
     /**
      * Maps the page or its whole folio. A read fault usually sets the PTE first, and may free the slot afterwards. A
      * write fault usually frees the slot first, so that it can map the page writable.
      *
-     * @param afterLookup the state in which the fault has looked into the swap cache
+     * @param afterLookup the state just after the fault has looked the slot up in the swap cache
      */
     Plan mapAfterRead(Machine afterLookup) {
-        boolean wasInSwapCache = afterLookup.call(mm, SwappingIn.class).page() != null;
+        SwappingIn fault = afterLookup.call(mm, SwappingIn.class);
+        boolean wasInSwapCache = fault.page() != null;
         Plan freeSlotFirst = freeSlotThenSetPte();
         Plan setPteFirst = setPteWhileSlotIsHeld(wasInSwapCache);
-        Plan recordLimitOnLinux612 = when(
+        // Linux 6.12 may make the page exclusive during the fault itself, and the model does not. Record that, so that
+        // the results that it affects are reported as unknown.
+        Plan recordDifferenceFromLinux612 = when(
                 this::isSoleMapperButNotExclusive,
                 onLinux612Or73(recordModelLimit(PlanLimit.SWAP_IN_TAKEOVER), DO_NOTHING));
         if (!write) {
             return sequence(
                     prefer(setPteFirst, freeSlotFirst),
                     withState(afterMap -> freeSlotIfLinuxWould(afterLookup, afterMap)),
-                    recordLimitOnLinux612);
+                    recordDifferenceFromLinux612);
         }
         return withState(beforeMap -> sequence(
                 prefer(freeSlotFirst, setPteFirst),
+                // The model has installed clean PTEs. A write fault makes the writable ones dirty.
                 withState(m -> FaultPlans.dirtyPtes(mm, FaultPlans.newCleanPtes(mm, beforeMap, m))),
                 withState(m -> freeSlotIfLinuxWould(beforeMap, m)),
                 wasInSwapCache ? copyIfQueuedForMlock() : DO_NOTHING,
-                recordLimitOnLinux612));
+                recordDifferenceFromLinux612));
     }
 
     /** Frees the slot, and then maps the page, writable if possible. */
@@ -87,8 +97,7 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
     }
 
     /**
-     * Whether the fault has freed the slot of a page that only this process maps, and no COW is going to make that page
-     * exclusive. Linux 6.12 may then make the page exclusive during the fault itself. The model does not do that.
+     * Whether the page will stay non-exclusive, although only this process maps it and its slot has been freed.
      */
     private boolean isSoleMapperButNotExclusive(Machine m) {
         Pte.Present pte = m.mm(mm).present(va);
@@ -96,6 +105,7 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
             return false;
         }
         Folio folio = m.folio(pte.page());
+        // After a write to a small page, a COW fault follows and makes the page exclusive.
         boolean noCowFollows = folio.large() || !write;
         return noCowFollows
                 && !folio.cached()
@@ -104,8 +114,8 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
     }
 
     /**
-     * Frees the slot of the page that was just mapped, where {@code should_try_to_free_swap} would: in a locked VMA, or
-     * if swap is full. See {@link #freeSlotInUnlockedVma} for the other cases.
+     * Frees the slot of the page that was just mapped, if {@code should_try_to_free_swap} would. Linux always tries
+     * that in a locked VMA, or if swap is full. {@link #freeSlotInUnlockedVma} decides the other cases.
      *
      * @param beforeMap the state before the page was mapped
      */
@@ -119,35 +129,38 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
             return DO_NOTHING;
         }
         Rmap rmap = Rmap.of(m, pte.page());
-        Plan free = runOp(new FreeSwap(rmap.head()));
+        Plan freeSlot = runOp(new FreeSwap(rmap.head()));
         // A device with just one slot is full, since this page has that slot.
         boolean isSwapFull = Allocation.swapHasOnlyOneSlot(m);
         if (m.mm(mm).vmas().at(va).locked() || isSwapFull) {
-            return usually(free);
+            return usually(freeSlot);
         }
-        // Linux also frees the slot of an mlocked folio. But a folio that was read from swap into another locked VMA
-        // may lack PG_mlocked, so the slot may be freed or kept.
-        Plan asIfUnlocked = freeSlotInUnlockedVma(beforeMap, m, rmap, free);
-        return rmap.isMlocked(m) ? either(free, asIfUnlocked) : asIfUnlocked;
+        // This VMA is not locked, but another VMA that maps the folio may be. Linux then frees the slot if the folio
+        // has PG_mlocked. A folio that was read from swap may lack that flag, so both results are explored.
+        Plan asIfUnlocked = freeSlotInUnlockedVma(beforeMap, m, rmap, freeSlot);
+        return rmap.isMlocked(m) ? either(freeSlot, asIfUnlocked) : asIfUnlocked;
     }
 
     /**
-     * Decides whether to run {@code free} in a VMA that is not locked. A write by the only mapper frees the slot. Linux
-     * 7.3 also frees every slot on a synchronous device.
+     * Decides whether to run {@code freeSlot} in a VMA that is not locked. A write by the only mapper frees the slot.
+     * Linux 7.3 also frees every slot on a synchronous device, such as zram.
      */
-    private Plan freeSlotInUnlockedVma(Machine beforeMap, Machine m, Rmap rmap, Plan free) {
+    private Plan freeSlotInUnlockedVma(Machine beforeMap, Machine m, Rmap rmap, Plan freeSlot) {
         if (write && !rmap.isShared(m)) {
-            // Linux 6.12 goes by the folio's reference count, so other PTEs of a large folio make it keep the slot.
-            return beforeMap.mappingsOfFolio(rmap.head()) > 0 ? onLinux612Or73(DO_NOTHING, free) : usually(free);
+            // Linux 6.12 looks at the folio's reference count. So it keeps the slot if other PTEs map the large folio.
+            boolean hasOtherPtes = beforeMap.mappingsOfFolio(rmap.head()) > 0;
+            return hasOtherPtes ? onLinux612Or73(DO_NOTHING, freeSlot) : usually(freeSlot);
         }
         // Otherwise the slot is usually kept, except by Linux 7.3 on a synchronous device.
-        return SwapInPlans.isSynchronousDevice(m) ? onLinux612Or73(DO_NOTHING, free) : usuallyNot(free);
+        return SwapInPlans.isSynchronousDevice(m) ? onLinux612Or73(DO_NOTHING, freeSlot) : usuallyNot(freeSlot);
     }
 
     /**
-     * Linux 7.3 handles a write to a non-exclusive page in two steps: it maps the page read-only, and then takes a COW
-     * fault. In a locked VMA, the first step may queue the folio to be mlocked, if it has been mapped before. The queue
-     * holds a reference to the folio, which forces the COW fault to copy the page.
+     * Makes the copy that Linux 7.3 may make after a write fault in a locked VMA.
+     *
+     * <p>Linux 7.3 handles a write to a non-exclusive page in two steps: it maps the page read-only, and then takes a
+     * COW fault. If the VMA is locked and the folio has been mapped before, the first step may queue the folio to be
+     * mlocked. The queue holds a reference to the folio, which forces the COW fault to copy the page.
      */
     private Plan copyIfQueuedForMlock() {
         return withState(m -> {

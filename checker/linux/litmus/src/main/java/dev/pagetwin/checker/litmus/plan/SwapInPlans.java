@@ -39,15 +39,20 @@ import java.util.function.Function;
  *   <li>Map the page, and perhaps free its slot. For an anonymous page, {@link SwapInMapPlans} does that.
  * </ol>
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>A plan says which operations of the specification Linux runs, and in what order. It <em>can run</em> if the
+ * current state allows its next operation. Among the combinators of {@link Plans}, {@code either} explores all of its
+ * arguments. {@code prefer} normally takes the first argument that can run, but allows a kernel to take another.
+ *
+ * <p>{@code m} is always the state of the model. A <em>small</em> page is one that is not part of a large folio.
  *
  * @param write whether the access is a write
  * @param sizes the folio sizes that the read may allocate
+ * @param afterFailedAllocation what runs if the fault cannot allocate a page
  */
 record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFailedAllocation) {
     /**
-     * Exploring both a large and a small read doubles the number of outcomes. So both are explored only if the small
-     * pages that the process has in swap would fill at most this many large folios.
+     * Each fault that explores both a large and a small read doubles the number of outcomes. So both reads are explored
+     * only if the process has few small pages in swap: at most as many as fit into this number of large folios.
      */
     private static final int MAX_FOLIOS_READ_BOTH_WAYS = 3;
 
@@ -72,7 +77,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
      * task has handled the fault first, {@code finish} is left out.
      */
     private Plan readUnlessCachedThen(Function<SlotId, Plan> read, Plan finish) {
-        Plan failure =
+        Plan failedAllocation =
                 sequence(runOp(new SwapIn.Read(mm, Allocation.FAILED, /* bypass= */ false)), afterFailedAllocation);
         return withState(m -> {
             // The state of this process's fault in progress.
@@ -84,9 +89,9 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
             if (m.claimed(fault.slot())) {
                 return WAIT; // another task is reading this slot
             }
-            Plan readThenEnd = sequence(read.apply(fault.slot()), finish);
+            Plan readAndFinish = sequence(read.apply(fault.slot()), finish);
             // Retry can run only if another task has handled the fault meanwhile. Otherwise read the page.
-            return firstThatCanRun(runOp(new SwapIn.Retry(mm)), orInjectedFailure(readThenEnd, failure));
+            return firstThatCanRun(runOp(new SwapIn.Retry(mm)), orInjectedFailure(readAndFinish, failedAllocation));
         });
     }
 
@@ -94,9 +99,9 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
      * Chooses between reading a large folio and a single page.
      *
      * <p>Pages that were swapped out singly come back as a large folio if they happen to have consecutive, aligned
-     * slots. The model does not know which slots Linux has given them. So the plan explores both reads. If that would
-     * give too many outcomes, or if the model's own slots allow no large read, the plan records that it may differ from
-     * Linux.
+     * slots. The model does not know which slots Linux has given them, so the plan explores both reads. It cannot do so
+     * if that would give too many outcomes, or if the model's own slots allow no large read. It then makes one read,
+     * and records a <em>model limit</em>: the results that depend on the choice are reported as unknown.
      */
     private Plan readLargeOrSmall(Machine m, SlotId slot) {
         // Each kind of read bypasses the swap cache if it can.
@@ -107,14 +112,16 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
         if (!couldReadSmallPagesAsFolio(m, order)) {
             return prefer(large, small);
         }
+        // The model gives small folios their own area of slots, so a slot tells how its page was swapped out.
         int smallPagesInSwap = m.mm(mm)
                 .ptes()
                 .count(pte -> pte instanceof Pte.Swap entry && Allocation.isSlotForSmallFolios(m, entry.slot()));
         boolean hasOneLargeSize = order == sizes.largestOrder();
         int folioPages = 1 << order;
-        boolean hasFewChoices = hasOneLargeSize && smallPagesInSwap <= MAX_FOLIOS_READ_BOTH_WAYS * folioPages;
+        boolean hasFewOutcomes = hasOneLargeSize && smallPagesInSwap <= MAX_FOLIOS_READ_BOTH_WAYS * folioPages;
+        // A large read needs the slot and the address to lie at the same offset within the folio.
         boolean isAligned = slot.index() % folioPages == va.index() % folioPages;
-        if (hasFewChoices && hasConsecutiveEntries(m, order) && isAligned) {
+        if (hasFewOutcomes && hasConsecutiveEntries(m, order) && isAligned) {
             return either(large, small);
         }
         return sequence(recordModelLimit(PlanLimit.ORDER_OF_SLOTS), prefer(large, small));
@@ -139,13 +146,14 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
     }
 
     /**
-     * Whether a large folio could be read here, although the pages were swapped out singly. That needs the whole
-     * aligned range of this order around the fault to be small pages in swap, within one VMA.
+     * Whether Linux could read a large folio of this order here, although the pages were swapped out singly. For that,
+     * the aligned range around the fault must lie in one VMA. Each of its pages must have been swapped out singly, and
+     * must have left the swap cache.
      */
     private boolean couldReadSmallPagesAsFolio(Machine m, int order) {
         Va start = FolioSizes.alignDown(va, order);
-        // No large read is possible without large folios, at the size of a PMD, from an asynchronous device, or past
-        // the end of the address space.
+        // A large read needs large folios to be enabled, an order below that of a PMD, and a synchronous device. The
+        // range must also lie within the address space.
         boolean isReadableOrder = sizes.largestOrder() != 0 && order != Bounds.MAX_ORDER;
         if (!isReadableOrder || !isSynchronousDevice(m) || !m.bounds().inRange(start, 1 << order)) {
             return false;
@@ -164,7 +172,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
                 && m.cachedAt(entry.slot()) == null;
     }
 
-    /** Whether swap I/O ends before it returns, as on zram. */
+    /** Whether the swap device completes each I/O request at once, as zram does. */
     static boolean isSynchronousDevice(Machine m) {
         return m.bounds().profile().device() == Profile.Device.SYNC;
     }

@@ -29,12 +29,14 @@ import java.util.List;
 /**
  * Builds the {@link Plan} of swapoff(2), which brings every page back from the swap device.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>A plan says which operations of the specification Linux runs, and in what order. It <em>can run</em> if the
+ * current state allows its next operation. {@link Plans} has the combinators. {@code m} is always the state of the
+ * model.
  */
 final class SwapoffPlans {
     private SwapoffPlans() {}
 
-    /** The call {@code swapoff} of a litmus test: empties the swap device, turns it off, and turns it on again. */
+    /** Empties the swap device and turns it off. In a test, the call {@code swapoff} then turns the device on again. */
     static Plan swapoff() {
         return sequence(
                 runOp(new Swapoff()),
@@ -50,6 +52,7 @@ final class SwapoffPlans {
      */
     private static Plan unuseNext(Machine m) {
         List<Plan> steps = new ArrayList<>();
+        // The pages of the model's one shmem file.
         for (Offset offset : m.file().entries().keys()) {
             SlotId slot = m.file().swapped(offset);
             if (slot != null) {

@@ -49,11 +49,12 @@ import java.util.function.UnaryOperator;
 /**
  * Builds the {@link Plan}s of the calls that change VMAs and processes: mmap, munmap, mprotect, fork and exit.
  *
- * <p>In the specification, a long call begins with one operation, such as {@code Munmap}, which records the range.
- * Further operations, such as {@code Zap}, then each handle the next PTE or batch of that range, and are rejected once
- * none is left.
+ * <p>A plan says which operations of the specification Linux runs, and in what order. A long call begins with one
+ * operation, such as {@code Munmap}, which records the range. Further operations, such as {@code Zap}, then each handle
+ * the next PTE or batch of PTEs in that range. Once no PTE is left, they are rejected.
  *
- * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ * <p>{@link Plans} has the combinators. A plan <em>can run</em> if its next operation is not rejected, and {@code
+ * repeat} loops for as long as its argument can run. {@code m} is always the state of the model.
  */
 final class VmaPlans {
     private VmaPlans() {}
@@ -107,7 +108,7 @@ final class VmaPlans {
     /** mprotect on a mapped range. Linux takes one VMA at a time, and skips a VMA whose flags do not change. */
     static Plan mprotect(PageRange range, Prot prot, boolean mte) {
         MmId mm = range.mm();
-        // One step for a single PTE: clear the tags of its page if they need it, and otherwise change the PTE.
+        // One step for a single PTE: clear the tags of its page if that is still to be done, or else change the PTE.
         Plan single = firstThatCanRun(runOp(new Mprotect.ClearTags(mm)), runOp(new Mprotect.ChangePte(mm)));
         return range.forEachVma((vma, part) -> {
             boolean addsMte = mte && !vma.mte();
@@ -117,9 +118,9 @@ final class VmaPlans {
             return sequence(
                     runOp(new Mprotect(mm, part.va(), part.len(), prot, mte)),
                     pteLoop(new Batch.Protect(mm), single, Plans::repeat),
-                    // If the call adds PROT_MTE in the middle of a folio, these PTEs may now form a contpte block (a
-                    // run of PTEs that share one TLB entry) with their neighbours. The model may differ from Linux 7.3
-                    // in that.
+                    // If the call adds PROT_MTE from the middle of a folio on, the PTEs may now match the earlier PTEs
+                    // of the folio. The model may then fold them into a contpte block, but Linux 7.3 does not. Record
+                    // that, so that the PTEs' contiguous bit is reported as unknown.
                     when(
                             m -> addsMte && startsInMiddleOfFolio(m, part),
                             onLinux612Or73(DO_NOTHING, recordModelLimit(PlanLimit.FOLD_AFTER_TAGGING))));
@@ -159,8 +160,8 @@ final class VmaPlans {
     }
 
     /**
-     * fork: copies the PTEs one by one or in batches. After an injected failure the child is torn down, and the call is
-     * made again.
+     * fork: copies the PTEs one by one or in batches. A test may make an allocation fail. The child is then torn down,
+     * and the fork is tried again.
      */
     static Plan fork(MmId mm, MmId child) {
         Plan failAndTearDown = sequence(runOp(new Fork.CopyPte(mm, Op.Alloc.FAILS)), zapRemainingPtes(child));
@@ -176,15 +177,15 @@ final class VmaPlans {
 
     /**
      * Copies the next PTE of a fork, or skips it. Linux copies no PTEs of a VMA without an {@code anon_vma}. A VMA that
-     * maps only the zero page normally has no {@code anon_vma}. It does have one if it had a real page earlier, but the
-     * model does not remember that. So both cases may have to be explored.
+     * maps only the zero page has an {@code anon_vma} only if it had a real page earlier. The model does not remember
+     * that for each VMA. So if the test has ever allocated a page, the plan explores both copying and skipping.
      */
     private static Plan copyOrSkipNextPte(Plan copy, MmId mm) {
         Op skipOp = new ZeroPage.Skip(mm);
         Plan skip = runOp(skipOp);
         return withStateAndKernel((m, kernel) -> {
-            boolean isSkipRejected = skipOp.guard(m) != null;
-            if (isSkipRejected) {
+            boolean isNextPteZeroPage = skipOp.guard(m) == null; // Skip is rejected for any other PTE
+            if (!isNextPteZeroPage) {
                 return copy;
             }
             Forking fork = m.call(mm, Forking.class);
@@ -197,6 +198,7 @@ final class VmaPlans {
             if (!mapsOnlyZeroPage) {
                 return copy;
             }
+            // The choice is made once for each VMA, at its first PTE. The later PTEs follow that choice.
             Va firstOfVma = populated.get(0);
             if (!firstOfVma.equals(nextToCopy)) {
                 boolean firstWasCopied = m.mm(fork.child()).ptes().has(firstOfVma);
@@ -209,8 +211,8 @@ final class VmaPlans {
 
     /** {@code MADV_DONTFORK}, {@code MADV_WIPEONFORK} and their opposites. */
     static Plan adviseFork(PageRange range, ForkAdvice advice) {
-        Predicate<Vma> refuses = vma -> advice == ForkAdvice.WIPEONFORK && vma.shared();
+        Predicate<Vma> failsWithEinval = vma -> advice == ForkAdvice.WIPEONFORK && vma.shared();
         return range.adviseMappedParts(
-                refuses, part -> runOp(new MadviseFork(part.mm(), part.va(), part.len(), advice)));
+                failsWithEinval, part -> runOp(new MadviseFork(part.mm(), part.va(), part.len(), advice)));
     }
 }

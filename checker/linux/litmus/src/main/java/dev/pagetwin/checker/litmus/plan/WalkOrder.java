@@ -13,21 +13,25 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The orders in which {@code rmap_walk} can find the mappings of a folio. {@link Rmap} explores them if the walk ends
- * early, such as at a locked VMA, since only the mappings before that point are unmapped.
+ * Lists the orders in which {@code rmap_walk} can find the mappings of a folio. The order matters if the walk ends
+ * early, such as at a locked VMA, because the mappings after that point stay mapped. {@link Rmap} then tries each
+ * order.
  *
  * <p>Linux sorts the VMAs by {@code vm_pgoff}, and VMAs with equal offsets by when they last changed. The model knows
  * neither the offset nor the time. So it assumes that the VMAs of one process come in the order of the folio's pages,
- * and that any process may be ahead of another. For example, if the parent maps a page in a locked VMA and the child
- * maps it in an unlocked VMA, there are two walks: the parent alone, and the child followed by the parent.
+ * and that the processes may come in any order.
  *
- * @param visitsByProcess for each process, the VMAs that map the folio, up to the first VMA that ends the walk
+ * <p>For example, a parent maps a page in a locked VMA, and its child maps the page in an unlocked VMA. One walk visits
+ * the parent and ends there. The other walk visits the child first, and then ends at the parent.
+ *
+ * @param visitsByProcess for each process, the VMAs that map the folio, up to and including the first that ends the
+ *     walk
  */
 record WalkOrder(List<List<Visit>> visitsByProcess) {
-    /** The addresses that the walk visits in one VMA. */
+    /** The addresses that the walk visits in one VMA, and whether the last of them ends the walk. */
     private record Visit(PageRange vma, List<Address> addresses, boolean endsWalk) {}
 
-    /** A VMA that the walk comes to, and whether the walk ends there. */
+    /** A {@code Visit} without its addresses, so that it can be equal for different folios in the same VMA. */
     record Stop(PageRange vma, boolean endsWalk) {}
 
     /** Groups the addresses that map a folio by process and by VMA. */
@@ -54,9 +58,10 @@ record WalkOrder(List<List<Visit>> visitsByProcess) {
         List<Visit> visits = new ArrayList<>();
         int next = 0;
         boolean hasEnded = false;
+        // Each round collects the consecutive addresses that lie in one VMA.
         while (next < addresses.size() && !hasEnded) {
-            PageRange vma = PageRange.ofVma(
-                    m, addresses.get(next).mm(), addresses.get(next).va());
+            Address firstInVma = addresses.get(next);
+            PageRange vma = PageRange.ofVma(m, firstInVma.mm(), firstInVma.va());
             int first = next;
             while (next < addresses.size()
                     && !hasEnded
@@ -78,11 +83,12 @@ record WalkOrder(List<List<Visit>> visitsByProcess) {
     }
 
     /**
-     * Returns each possible walk as a list of addresses. A walk first visits any number of VMAs of the other processes.
-     * It then goes through one process, up to the address that ends the walk.
+     * Returns each possible walk as a list of addresses. Any process that has an address that ends the walk may be the
+     * <em>ending process</em>. The walk begins with some VMAs of the other processes, or with none. It then goes
+     * through the ending process, up to that address.
      *
-     * @param isLarge whether the folio is large. If not, two walks count as one if they visit the same addresses in the
-     *     other processes
+     * @param isLarge whether the folio is large. For a large folio, two walks are duplicates if they visit the same
+     *     addresses. For a small folio, it is enough that they visit the same addresses before the ending process
      */
     List<List<Address>> possibleWalks(boolean isLarge) {
         Map<Set<Address>, List<Address>> distinct = new LinkedHashMap<>();
@@ -90,7 +96,8 @@ record WalkOrder(List<List<Visit>> visitsByProcess) {
             if (endingProcess.stream().anyMatch(Visit::endsWalk)) {
                 for (List<Address> beginning : possibleBeginnings(endingProcess)) {
                     List<Address> walk = followedBy(beginning, endingProcess);
-                    distinct.putIfAbsent(Set.copyOf(isLarge ? walk : beginning), walk);
+                    Set<Address> keyOfDuplicates = Set.copyOf(isLarge ? walk : beginning);
+                    distinct.putIfAbsent(keyOfDuplicates, walk);
                 }
             }
         }
@@ -98,8 +105,9 @@ record WalkOrder(List<List<Visit>> visitsByProcess) {
     }
 
     /**
-     * Lists the possible beginnings of a walk, before it comes to {@code endingProcess}. A beginning has the addresses
-     * of the first few VMAs of each other process, in every combination.
+     * Lists what a walk may visit before it comes to {@code endingProcess}: the first few VMAs of each other process,
+     * in every combination. For example, if one other process has the VMAs a and b, and another has c, the beginnings
+     * are [], [a], [a, b], [c], [a, c] and [a, b, c].
      */
     private List<List<Address>> possibleBeginnings(List<Visit> endingProcess) {
         List<List<Address>> beginnings = List.of(List.of());
@@ -109,13 +117,14 @@ record WalkOrder(List<List<Visit>> visitsByProcess) {
             }
             List<Visit> visitsBeforeEnd =
                     other.stream().filter(visit -> !visit.endsWalk()).toList();
-            List<List<Address>> longer = new ArrayList<>(beginnings);
+            // Keep each beginning so far, and also extend it by the first 1, 2, ... VMAs of this process.
+            List<List<Address>> extended = new ArrayList<>(beginnings);
             for (int count = 1; count <= visitsBeforeEnd.size(); count++) {
                 for (List<Address> beginning : beginnings) {
-                    longer.add(followedBy(beginning, visitsBeforeEnd.subList(0, count)));
+                    extended.add(followedBy(beginning, visitsBeforeEnd.subList(0, count)));
                 }
             }
-            beginnings = longer;
+            beginnings = extended;
         }
         return beginnings;
     }

@@ -22,9 +22,9 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Counts what one call of a litmus test does in one run on the model, as Linux would count it: page faults,
- * counters of {@code /proc/vmstat} such as {@code vmstat.pswpin}, and changes of the sizes in {@code
- * /proc/pid/smaps}. Each {@link CallFacts} has one of these.
+ * Counts what one system call or memory access does on the model, as Linux would count it: page faults, copies for COW,
+ * counters of {@code /proc/vmstat}, and changes of the sizes in {@code /proc/pid/smaps}. A litmus test (a short program
+ * of such calls) can ask for these counters by name.
  *
  * <p>A counter is reported as unknown where the model cannot tell its value in Linux.
  */
@@ -43,9 +43,10 @@ final class CallCounters {
     /** The calling process. */
     private final int mm;
 
-    /** The names of the values that the test asks of this call, counters among them. */
+    /** The names of all values that the test asks this call to report. Only some of them are counters. */
     private final Set<String> askedFacts;
 
+    /** The known differences between the model and Linux that have come up in this run so far. */
     private final ReachedLimits limits;
 
     /** The value of each counter that the call has changed, by name. */
@@ -78,7 +79,7 @@ final class CallCounters {
 
     /** Counts an operation that has succeeded. */
     void count(Op op, Machine before, Machine after) {
-        // A write to swap counts only if the page has a slot afterwards.
+        // If no swap entry is left, Writeback frees the slot and writes nothing. That does not count.
         if (op instanceof Reclaim.Writeback write && after.slotOf(write.page()) != null) {
             String counter = ReclaimPlans.isZeroFilled(before, write.page()) ? ZEROES_SWAPPED : PAGES_WRITTEN;
             countFolio(counter, before, write.page());
@@ -103,7 +104,8 @@ final class CallCounters {
         } else if (op instanceof SwapIn.Lookup) {
             hasSwappedIn = true;
         } else if (op instanceof Storage.Map) {
-            // This access has faulted for tag storage, so its number of faults is not known.
+            // The access has faulted because its page had no memory for tags yet. The model cannot tell how many faults
+            // Linux takes for that.
             unknownCounters.add(FAULTS);
         }
     }
@@ -123,8 +125,9 @@ final class CallCounters {
     }
 
     /**
-     * Notes that the call has returned, and decides which counters are unknown. This must be decided now: a later call
-     * may meet a limit of the model, which must not affect the counters of this call.
+     * Notes that the call has returned. If the run has come to a known difference from Linux by now, the counters
+     * become unknown. This is decided here and not in {@link #valueOf}, so that a difference in a later call does not
+     * affect this call.
      */
     void end(Machine m) {
         addSmapsSizes(m, /* sign= */ 1);

@@ -11,20 +11,22 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Collects what one call of a litmus test shows in one run on the model: its result, the data and tags that it
- * reads, the state of the pages for {@code observe}, and its {@link CallCounters}. These named values are the
- * call's <em>facts</em>, from which {@link CaseRunRecorder} builds the run's outcome.
+ * Collects what one call of a litmus test (a short program of system calls and memory accesses) shows in one run on the
+ * model. These named values are the call's <em>facts</em>: its result, the data and tags that it reads, and its {@link
+ * CallCounters}. The call {@code observe} also shows the state of its pages, such as {@code dirty=yes}.
  *
- * <p>A fact is reported as unknown if the run has met a <em>limit</em> that affects it: a known difference
- * between the model and Linux ({@link ReachedLimits}).
+ * <p>A <em>limit</em> is a known difference between the model and Linux. Once the run has met a limit ({@link
+ * ReachedLimits}), the facts that the limit affects are reported as unknown.
  */
 final class CallFacts {
     private final Call call;
 
-    /** The granules that the call reads in each page. */
+    /** The granules (the 16-byte units that have a tag) that the call reads in each page. */
     private final List<Integer> granules;
 
+    /** The names of the facts that the test asks for. Only these facts are checked against the limits. */
     private final Set<String> askedFacts;
+
     private final ReachedLimits limits;
     /** Translates the model's page data back into the bytes that the test has written. */
     private final DataValues data;
@@ -39,9 +41,11 @@ final class CallFacts {
      * How many data values the call has reported. The page and granule of the next value are computed from this count.
      */
     private int granulesRead;
+
     /**
-     * @param askedFacts the names of the facts that are part of the test's outcome. A limit is reported only if it
-     *     hides one of these
+     * Begins with no facts.
+     *
+     * @param shownGranules the granules that a call reads if it has no argument {@code granule}
      */
     CallFacts(Call call, Set<String> askedFacts, List<Integer> shownGranules, DataValues data, ReachedLimits limits) {
         this.call = call;
@@ -63,21 +67,23 @@ final class CallFacts {
             case SIGNAL -> addFact(RunOutcome.SIGNAL, remark.value(), /* isInSwap= */ false);
             case TAG -> addFact("tag", remark.value(), /* isInSwap= */ false);
             case DATA -> {
-                // The values arrive page by page, and within a page granule by granule.
+                // The values arrive page by page, and within a page granule by granule. With two granules in each page,
+                // values 0 and 1 are from the first page, and values 2 and 3 are from the second.
                 int va = call.va() + granulesRead / granules.size();
                 int granule = granules.get(granulesRead % granules.size());
                 granulesRead++;
                 addFact("data", data.fact(remark.value(), va, granule), /* isInSwap= */ false);
             }
             case FAULT -> counters.countFault();
-            // After an injected failure or an unmodelled step, we cannot tell how many faults Linux would take.
+            // An allocation was made to fail, or the model lacks a feature. The faults in Linux are then unknown.
             case INJECTED, LACKS -> counters.markFaultsUnknown();
-            case LIMIT -> {}
+            case LIMIT -> {} // CaseRunRecorder adds the limit to the run's limits
         }
     }
 
     /**
-     * Adds a value of a fact, or "unknown" if the test asks for the fact and a limit hides it.
+     * Adds one value to a fact. The value is replaced by "unknown" if the test asks for the fact and a limit affects
+     * it.
      *
      * @param isInSwap whether the fact is about a page in swap
      */
@@ -97,7 +103,10 @@ final class CallFacts {
         }
     }
 
-    /** The facts that this type of call always shows, as it does on a kernel. Counters are not among them. */
+    /**
+     * Returns the facts that this type of call always shows, on the model as on a real kernel. Counters are not among
+     * them. A fact has a value for each page or granule, or a single value if all of these are equal.
+     */
     Map<String, List<String>> shown() {
         Map<String, List<String>> shown = new LinkedHashMap<>();
         shown.put(RunOutcome.RESULT, List.of(result));

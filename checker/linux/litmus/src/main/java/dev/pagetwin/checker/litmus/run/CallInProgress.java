@@ -18,14 +18,18 @@ import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A call that is being executed on the model, one operation at a time. It holds what is left of the call's
- * {@link Plan}, which lists the operations that Linux takes for the call. A <em>move</em> either takes the next
- * operation (a <em>step</em>), or has no operation and ends the call. The caller asks for the possible
- * {@link #possibleMoves}, and makes one of them with {@link #makeMove}, until the call returns. Litmus tests, step
- * files and the live web page all use this class.
+ * A system call or memory access that is being executed on the model, one operation at a time.
+ *
+ * <p>The call's {@link Plan} lists the operations of the specification that Linux runs for it, and this class holds
+ * what is left of that plan. The call advances by <em>moves</em>. A move either runs the next operation, or ends the
+ * call. The user of this class asks for the {@link #possibleMoves}, and makes one of them with {@link #makeMove}, until
+ * the call has ended. The operations run on a {@link LiveRun}, which compares the implementation with the
+ * specification.
  */
 public final class CallInProgress {
+    /** Tells the plan which release and policy of Linux to follow. */
     private final KernelChoices kernelChoices;
+
     private final List<Op> steps = new ArrayList<>();
     private Plan remainingPlan;
 
@@ -35,14 +39,15 @@ public final class CallInProgress {
     }
 
     /**
-     * A call on a machine that was not set up by a litmus test. Its faults take folios of the machine's largest size.
+     * Begins a call outside a test, where no {@code setup} line has chosen the folio sizes. Its faults allocate folios
+     * of the largest order that {@code bounds} allows.
      */
     public static CallInProgress forBounds(Bounds bounds, Call call, KernelChoices kernelChoices) {
         FolioSizes sizes = new FolioSizes(bounds.order(), /* smaller= */ false, /* pmd= */ false);
         return new CallInProgress(new CallPlans(sizes, /* shownGranules= */ List.of(0)).of(call), kernelChoices);
     }
 
-    /** The ways to go on from a state. There is none if the call waits, or one of its steps is not possible. */
+    /** The moves that the call can make in a state. Empty if it must wait, or if its next operation is rejected. */
     public List<PlanMove> possibleMoves(Machine m) {
         return remainingPlan.nextMoves(m, kernelChoices).stream()
                 .filter(move -> !move.isWaiting())
@@ -53,12 +58,13 @@ public final class CallInProgress {
     public void makeMove(PlanMove move, LiveRun run) {
         Op op = advance(move);
         if (op == null) {
-            // The call returns. A large run skips the state comparison after each step, so catch up on it now.
+            // The call ends. On a large machine the run does not compare states after each operation, so do that now.
             run.checkStateIfSkipped();
             return;
         }
-        // A real fault first tries to map the page, and only then finds that its tag storage is missing. A plan leaves
-        // out that rejected step. It is added here, to catch a design that wrongly accepts it.
+        // Reserve and Evacuate handle a fault on a tagged page that has no memory for its tags yet. A real fault first
+        // tries to map the page, and only then finds that memory missing. The plan leaves out this attempt, since the
+        // specification rejects it. It is added here, to catch an implementation that wrongly accepts it.
         if (op instanceof Storage.Reserve reserve) {
             run.take(new Storage.Map(reserve.mm(), reserve.va()));
         } else if (op instanceof Storage.Evacuate evacuate) {
@@ -78,10 +84,10 @@ public final class CallInProgress {
     }
 
     /**
-     * Makes the rest of the call in a run, with nothing in between.
+     * Runs the rest of the call without interruption.
      *
-     * @return the last move, in which the call returns or needs something that the model lacks. Null if the call cannot
-     *     go on, or the run is over
+     * @return the last move, which either ends the call or needs a feature that the model lacks. Null if the call has
+     *     no possible move, or if the run is over
      */
     public @Nullable PlanMove finishIn(LiveRun run) {
         return finish(run.machine(), (move, before) -> {
@@ -99,23 +105,23 @@ public final class CallInProgress {
     }
 
     /**
-     * Makes the first possible move again and again.
+     * Makes the first possible move again and again, and returns the same as {@link #finishIn}.
      *
-     * @param stateAfter makes a move, and returns the new state, or null to stop
+     * @param applyMove makes a move in a state, and returns the new state, or null to stop
      */
-    private @Nullable PlanMove finish(Machine start, BiFunction<PlanMove, Machine, @Nullable Machine> stateAfter) {
+    private @Nullable PlanMove finish(Machine start, BiFunction<PlanMove, Machine, @Nullable Machine> applyMove) {
         Machine state = start;
         while (state != null) {
             PlanMove move = possibleMoves(state).stream().findFirst().orElse(null);
             if (move == null || move.op() == null || move.isUnsupported()) {
                 return move;
             }
-            state = stateAfter.apply(move, state);
+            state = applyMove.apply(move, state);
         }
         return null;
     }
 
-    /** The steps of the plan that have been taken. */
+    /** The operations of the plan that have run so far. */
     public List<Op> steps() {
         return Collections.unmodifiableList(steps);
     }

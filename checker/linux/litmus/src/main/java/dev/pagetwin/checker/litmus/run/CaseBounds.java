@@ -16,20 +16,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Chooses the size of the model's machine ({@link Bounds}) for the program of a litmus test: how many processes,
- * addresses, page frames and swap slots it has. Each step costs more on a larger machine, so the machine gets little
- * more than the program can use.
+ * Chooses the size of the model's machine ({@link Bounds}) for a test program: how many processes, addresses, page
+ * frames and swap slots it has. A larger machine is slower to check, so the machine gets little more than the program
+ * can use.
  *
- * <p>A <em>design</em> is the implementation under test. Some designs manage <em>tag storage</em>: page frames that
- * hold the tags of other frames, and can hold data while they are not needed for tags.
+ * <p>A <em>design</em> is the implementation under test. Some designs manage <em>dynamic tag storage</em>: page frames
+ * that hold the tags of other frames, and can hold data while they are not needed for tags.
  */
 final class CaseBounds {
     /** {@code CONT_PTES} with 4K pages. */
     private static final int CONT_PTES = 16;
 
     /**
-     * How many data pages have their tags in one page of tag storage. The hardware's ratio is much higher. With it, one
-     * page would hold the tags of a whole small test, and the test would show little.
+     * How many data pages have their tags in one page of tag storage. In hardware the ratio is 32. With that ratio, one
+     * page would hold all tags of a small test, and the test would exercise little of the design.
      */
     private static final int STORAGE_RATIO = 2;
 
@@ -67,7 +67,7 @@ final class CaseBounds {
         }
         int addresses = Math.min(Va.MAX, demand.addresses + addressesForOverlappingMremap(program, order));
         int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : slotsFor(framesPerNode, order);
-        // As in a real page, the number of granules is a power of two, so round up.
+        // As in a real page, the number of granules (the units that have a tag) is a power of two. Round up: 5 gives 8.
         int granules = Integer.highestOneBit(2 * demand.granules - 1);
         return new Bounds(
                 demand.processes,
@@ -88,13 +88,14 @@ final class CaseBounds {
     /** The page frames that one NUMA node needs to hold all pages of the program. */
     private static int framesPerNode(ProgramDemand demand) {
         int order = demand.order;
-        // Each process may get its own copy of each page. Large folios need room for one more copy. A large folio stays
-        // allocated as long as one of its pages is in use, even if all its other pages have been copied.
+        // Each process may get its own copy of each page. A large folio stays allocated as long as one of its pages is
+        // in use, even if all its other pages have been copied. So leave room for one more copy if the folios are
+        // large, but smaller than a PMD.
         boolean hasMidSizeFolios = order != 0 && order != Bounds.MAX_ORDER;
         int copies = hasMidSizeFolios ? demand.processes + 1 : demand.processes;
         int folioPages = 1 << order;
         int folios = (demand.mappedPages + folioPages - 1) / folioPages; // rounded up
-        // The model has a limited number of frames. Few programs copy every page, so that limit rarely matters. A case
+        // The model has at most Pfn.MAX frames. Few programs copy every page, so that maximum rarely matters. A program
         // that does run out of frames is skipped.
         return Math.min(Pfn.MAX / NODES, (folios * copies + demand.spareFolios) * folioPages);
     }
@@ -108,8 +109,9 @@ final class CaseBounds {
     }
 
     /**
-     * The number of extra addresses that an mremap to an overlapping range needs. That call is made as two moves, first
-     * to a free range and then to the destination. The free range needs up to a folio of slack for alignment.
+     * The number of extra addresses that an mremap needs if its source and destination overlap. The model then moves
+     * the pages twice: first to a free range, and from there to the destination. To be aligned, the free range may need
+     * up to a folio more than the length of the source.
      */
     private static int addressesForOverlappingMremap(Program program, int order) {
         return program.calls().stream()
@@ -120,12 +122,13 @@ final class CaseBounds {
     }
 
     /**
-     * The model's swap settings, for the test's kind of swap device. The swap slot cache is off, so that a freed slot
-     * is the next one to be used.
+     * The model's swap settings, for the swap device that the program's {@code setup} line names. The swap slot cache
+     * is off, so that a freed slot is the next one to be used.
      */
     private static Profile profile(Call setup, Design design) throws UnsupportedByModel {
         boolean asynchronous = setup.is(Arg.SWAP, "loop") || setup.is(Arg.SWAP, "file");
         Profile.Device device = asynchronous ? Profile.Device.ASYNC : Profile.Device.SYNC;
+        // The design may override these settings. If it needs another kind of device, it cannot run the program.
         Profile profile = design.profile(new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, device));
         if (profile.device() != device) {
             throw new UnsupportedByModel(
@@ -135,11 +138,12 @@ final class CaseBounds {
     }
 
     /**
-     * Adds dynamic tag storage at the start of each node. Untagged pages are allocated there first, and so have to move
-     * when a tagged page needs the block.
+     * Adds dynamic tag storage at the start of each node. The lowest frames are allocated first, so untagged pages land
+     * in the tag storage. They have to move when a tagged page needs that storage.
      */
     private static Bounds withTagStorage(Bounds basic) throws UnsupportedByModel {
-        // Each node gets as many tag pages as it had frames before, and STORAGE_RATIO data pages for each tag page.
+        // Each node gets as many tag pages as it had frames before, and STORAGE_RATIO data pages for each tag page. For
+        // example, a node of 4 frames becomes 4 tag pages followed by 8 data pages.
         int tagPages = basic.pages() / NODES;
         int framesPerNode = (1 + STORAGE_RATIO) * tagPages;
         if (NODES * framesPerNode > Pfn.MAX) {
@@ -150,8 +154,8 @@ final class CaseBounds {
         for (int node = 0; node < NODES; node++) {
             int firstTagPage = node * framesPerNode;
             int firstDataPage = firstTagPage + tagPages;
-            regions.add(
-                    new Region(firstDataPage, dataPages, firstTagPage, tagPages, 1 << basic.order(), STORAGE_RATIO));
+            int blockPages = 1 << basic.order(); // tag storage is reserved in blocks of this size
+            regions.add(new Region(firstDataPage, dataPages, firstTagPage, tagPages, blockPages, STORAGE_RATIO));
         }
         return basic.withPages(NODES * framesPerNode).withRegions(List.copyOf(regions));
     }

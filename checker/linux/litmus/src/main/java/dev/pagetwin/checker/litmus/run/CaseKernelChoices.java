@@ -17,20 +17,31 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The {@link KernelChoices} of one run of a litmus test: it tells the plan of each call (the operations that Linux
- * takes for it) how Linux 6.12 or 7.3 behaves by default.
+ * Answers the model's questions about how Linux behaves, during one run of a litmus test (a short program of system
+ * calls). The questions come from the <em>plan</em> of each call, which selects the operations of the specification
+ * that Linux would run. The answers follow the default behaviour of Linux 6.12 or 7.3.
  *
  * <p>The release is chosen lazily, at the first point where the two differ. That choice goes through {@link Decisions},
- * which schedules another run for the other release. In most tests the two releases never differ, so they need only one
- * run. This class also remembers the bits of history that plans ask for, and that the machine does not keep.
+ * which schedules another run for the other release. In most tests the two releases never differ, and no second run is
+ * needed.
+ *
+ * <p>Some questions are about the past, such as whether a page has ever been allocated. The model's state does not keep
+ * that, so this class does.
  */
 final class CaseKernelChoices implements KernelChoices {
     static final List<LinuxRelease> RELEASES = List.of(LinuxRelease.LINUX_6_12, LinuxRelease.LINUX_7_3);
 
     private final Decisions decisions;
+
+    /** The test's first line, which holds settings such as the swap device. */
     private final Call setup;
+
+    /** The known differences between the model and Linux that this run has met. */
     private final ReachedLimits limits;
+
+    /** Null until the two releases first differ. */
     private @Nullable LinuxRelease chosenRelease;
+
     private boolean injectsFailure;
     private boolean hasAllocatedPages;
 
@@ -38,8 +49,9 @@ final class CaseKernelChoices implements KernelChoices {
     private final Set<Pfn> foliosMappedByThree = new HashSet<>();
 
     /**
-     * The option that each hidden choice of the current call has taken, by the choice's key. A <em>hidden choice</em>
-     * is a decision that Linux makes by state that the model lacks, such as the order of an rmap walk.
+     * For each hidden choice of the current call, the index of the option that was taken. A <em>hidden choice</em> is a
+     * decision that Linux makes by state that the model lacks, such as the order of an rmap walk. The key stands for
+     * that state, so choices with equal keys take the same option.
      */
     private final Map<Object, Integer> hiddenChoices = new HashMap<>();
 
@@ -62,6 +74,7 @@ final class CaseKernelChoices implements KernelChoices {
         return chosenRelease == null ? "" : number(chosenRelease);
     }
 
+    /** Sets whether an allocation may be made to fail from now on. */
     void allowFailure(boolean allowed) {
         injectsFailure = allowed;
     }
@@ -91,7 +104,7 @@ final class CaseKernelChoices implements KernelChoices {
         return !setup.is(Arg.SWAP, "file");
     }
 
-    /** Updates the history from the state after a step. */
+    /** Updates what this class remembers of the past, from the state after an operation. */
     void afterStep(Machine m) {
         hasAllocatedPages |= !m.folios().isEmpty();
         foliosMappedByThree.removeIf(m::free); // forget the folios that are free again
@@ -122,7 +135,7 @@ final class CaseKernelChoices implements KernelChoices {
         return hasAllocatedPages;
     }
 
-    /** If both releases have the operation, no release needs to be chosen. */
+    /** Whether the run's release can perform the operation. This chooses a release only if one of the two cannot. */
     @Override
     public boolean hasOperation(Op op) {
         for (LinuxRelease release : RELEASES) {
@@ -148,7 +161,7 @@ final class CaseKernelChoices implements KernelChoices {
         if (setup.is(Arg.READAHEAD, "none")) {
             return ReadaheadMode.NONE;
         }
-        // The swap file is on a rotating disk, from which Linux reads ahead by slot.
+        // The device "file" is a swap file on a rotating disk. From such a disk, Linux always reads ahead by slot.
         boolean isByAddress = setup.is(Arg.READAHEAD, "vma") && !setup.is(Arg.SWAP, "file");
         return isByAddress ? ReadaheadMode.BY_ADDRESS : ReadaheadMode.BY_SLOT;
     }
@@ -163,7 +176,7 @@ final class CaseKernelChoices implements KernelChoices {
         return injectsFailure;
     }
 
-    /** The run's release. The first call chooses it. */
+    /** Returns the run's release, and chooses it if that has not happened yet. */
     private LinuxRelease release() {
         if (chosenRelease == null) {
             chosenRelease = RELEASES.get(decisions.chooseWithoutPreemption(RELEASES.size()));

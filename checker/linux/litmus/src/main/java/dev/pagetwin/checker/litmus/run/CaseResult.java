@@ -11,16 +11,21 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of all runs of one case of a litmus test on one design, from {@link CaseRunner#run}.
+ * The result of running one case of a litmus test on the model, from {@link CaseRunner#run}. A <em>case</em> is a short
+ * program of system calls. It is run many times, once for each interleaving and each other choice.
  *
- * @param skipReason the call, argument or setting that the model or the design lacks; null if the case has run
- * @param outcomes the runs with each outcome. A run that has failed has no outcome
- * @param limits for each limit that shows in an outcome, the names of the facts that it has made unknown
- * @param failures the first run with each kind of divergence
- * @param failedRuns the number of all runs that have diverged
- * @param injectedRuns the number of runs with an injected failure
- * @param notes the settings that had no effect
- * @param incomplete which runs were left out at the limit of work; null if all were made
+ * <p>A run <em>fails</em> if the implementation under test diverges from the specification. Any other run has an
+ * <em>outcome</em>: the named values that its calls have shown, such as results and tags.
+ *
+ * @param skipReason the call, argument or setting that the model or the implementation lacks; null if the case has run
+ * @param outcomes for each outcome, the runs that had it
+ * @param limits the known differences between the model and Linux that have affected an outcome. Each maps to the names
+ *     of the values that it has made unknown
+ * @param failures for each kind of divergence, the first run that failed with it
+ * @param failedRuns the number of runs that failed, of all kinds
+ * @param injectedRuns the number of runs in which an allocation was made to fail
+ * @param notes a sentence for each setting of the test that had no effect
+ * @param incomplete a sentence that says which runs were left out because there were too many; null if all were made
  */
 public record CaseResult(
         @Nullable String skipReason,
@@ -31,14 +36,14 @@ public record CaseResult(
         int injectedRuns,
         List<String> notes,
         @Nullable String incomplete) {
-    /** The releases whose policies the runs follow. */
+    /** The releases of Linux that the runs imitate, such as {@code 6.12}. */
     public static final List<String> RELEASES =
             CaseKernelChoices.RELEASES.stream().map(CaseKernelChoices::number).toList();
 
     /**
-     * The runs that have one outcome.
+     * A summary of the runs that have the same outcome.
      *
-     * @param witness the fewest steps that lead to it
+     * @param witness the shortest of these runs
      * @param release the only release that has the outcome, such as {@code 6.12}; empty if both have it
      */
     public record Runs(int count, SizedRun witness, String release) {
@@ -50,7 +55,7 @@ public record CaseResult(
         }
     }
 
-    /** The steps from boot up to and including the one at which the design has diverged. */
+    /** A run from boot up to and including the operation at which the implementation has diverged. */
     public record FailedRun(Bounds bounds, List<Op> ops, Divergence divergence) {}
 
     static CaseResult skipped(String reason) {

@@ -19,16 +19,19 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One run of a case of a litmus test: executes its calls on a design (an implementation of the model), in
- * lockstep with the specification. {@link CaseRunner} makes one such run for each way through the case.
+ * Executes a <em>case</em> once. A case is one concrete program of a litmus test: a short list of system calls and
+ * memory accesses. The calls run on a design (the implementation under test), in lockstep with the specification.
+ * {@link CaseRunRecorder} collects the <em>outcome</em>: the values that the calls show, such as results and tags.
  *
- * <p>Each call advances by <em>moves</em>: a move takes the next operation that Linux takes for the call, or
- * ends the call ({@link CallInProgress}). In a race, the first call is one thread, and the other calls are a
- * second. Wherever several moves are possible, {@link Decisions} picks one, so that the runs of a case together
- * cover all of them. {@link CaseRunRecorder} collects the outcome.
+ * <p>Each call advances by <em>moves</em>. A move either runs the call's next operation of the specification, or ends
+ * the call ({@link CallInProgress}). Calls can race: one call then runs in a first thread, while the calls that follow
+ * it run in a second thread.
+ *
+ * <p>Wherever several moves are possible, {@link Decisions} picks one. {@link CaseRunner} repeats the case until all of
+ * these choices have been tried.
  */
 final class CaseRun {
-    /** One thread, with the indexes of the program's calls that it must still make. */
+    /** A thread that must still make the program's calls from {@code callIndex} up to, but not including, the end. */
     private static final class CallingThread {
         int callIndex;
         final int endIndex;
@@ -49,7 +52,7 @@ final class CaseRun {
 
     private final Litmus.Case testCase;
     private final List<Call> calls;
-    /** The design and the specification, which take each operation together. It is over if the design fails. */
+    /** The design and the specification, which take each operation together. The run is over if the design fails. */
     private final LiveRun run;
 
     private final Decisions decisions;
@@ -61,7 +64,7 @@ final class CaseRun {
     private final ReachedLimits limits = new ReachedLimits();
 
     private final CaseRunRecorder recorder;
-    /** Whether the run has branched on readahead. See {@link #stopBranchingIfStateIsKnown}. */
+    /** Whether swap readahead was ever one of several possible moves. See {@link #stopBranchingIfStateIsKnown}. */
     private boolean hadChoiceOfReadahead;
 
     CaseRun(Litmus.Case testCase, LiveRun run, Decisions decisions, SetupEffects effects, DataValues data) {
@@ -96,6 +99,7 @@ final class CaseRun {
             // The running thread's moves come first in this list, and then the other thread's.
             List<PlanMove> moves = moves(running);
             int ownMoveCount = moves.size();
+            // The other thread gets no turn in the middle of a call whose only move is not preemptible.
             boolean mustContinue = ownMoveCount == 1 && running.current != null && !isPreemptible(moves.get(0));
             if (!mustContinue) {
                 moves.addAll(moves(other));
@@ -105,6 +109,8 @@ final class CaseRun {
                 throw new UnsupportedByModel("a way to go on with " + calls.get(blocked.callIndex));
             }
             hadChoiceOfReadahead |= moves.size() > 1 && moves.stream().anyMatch(move -> move.op() instanceof Readahead);
+            // Decisions counts preemptions, so that runs with few of them come first. A switch is no preemption at the
+            // start, or if the running thread has no move.
             boolean switchWouldPreempt = hasStarted && ownMoveCount > 0;
             int chosen = switchWouldPreempt
                     ? decisions.choose(moves.size(), /* firstPreempting= */ ownMoveCount)
@@ -123,8 +129,8 @@ final class CaseRun {
      * <ul>
      *   <li>Before an mmap or mprotect operation. The call still holds {@code mmap_lock} there, from unmapping
      *       the range or from changing the previous VMA.
-     *   <li>Before the end of a call that gets no signal. The moment at which such a call returns changes
-     *       nothing.
+     *   <li>Before the move that ends a call, unless the call gets a signal. Without a signal, the moment at which the
+     *       call returns makes no difference.
      * </ul>
      */
     private static boolean isPreemptible(PlanMove move) {
@@ -142,7 +148,7 @@ final class CaseRun {
     private List<PlanMove> moves(CallingThread thread) {
         List<PlanMove> moves = new ArrayList<>();
         if (!thread.isDone()) {
-            // Only the call with fail-nth=* may get an injected failure, and only one.
+            // A test marks one call with fail-nth=* to have its allocations fail. At most one fails in each run.
             kernelChoices.allowFailure(
                     thread.callIndex == testCase.sweptFailureCall() && !recorder.hasInjectedFailure());
             moves.addAll(callOf(thread).possibleMoves(run.machine()));
@@ -178,9 +184,9 @@ final class CaseRun {
     }
 
     /**
-     * Stops branching if an earlier run has reached the same state, since that run has covered all that can follow.
-     * This matters for swap readahead: most of its choices make no difference once the pages are back in memory.
-     * Without this check, the number of runs would be the product of the choices of all swap-ins.
+     * Stops queuing further runs from this run if an earlier run has reached the same state, since that run has covered
+     * all that can follow. This matters for swap readahead: most of its choices make no difference once the pages are
+     * back in memory. Without this check, the number of runs would be the product of the choices of all swap-ins.
      */
     private void stopBranchingIfStateIsKnown(int nextCall) {
         if (hadChoiceOfReadahead && !run.isOver()) {
@@ -202,7 +208,9 @@ final class CaseRun {
         return kernelChoices.chosenReleaseNumber();
     }
 
-    /** For each limit that the run has met, the names of the facts that it has made unknown. */
+    /**
+     * The known differences from Linux that the run has met, each with the names of the values that it made unknown.
+     */
     Map<ModelLimit, Set<String>> limits() {
         return limits.unknownFactsByLimit();
     }

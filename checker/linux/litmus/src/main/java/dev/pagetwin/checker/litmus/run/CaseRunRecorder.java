@@ -18,19 +18,23 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Makes the moves that a {@link CaseRun} has picked, and records what they show. That gives the run's outcome:
- * named values, called <em>facts</em>, such as the result of each call.
+ * Executes the calls of a litmus test (a short program of system calls) for one {@link CaseRun}, and records what they
+ * show. The result is the run's <em>outcome</em>: named values, called <em>facts</em>, such as the result of each call.
+ * {@code CaseRun} hands over one <em>move</em> at a time. A move either runs one operation of the specification, or
+ * ends a call.
  *
- * <p>Linux has state that the model lacks. Small trackers, such as {@link VmaOrigins}, follow each operation to
- * notice where that state could matter. The run has then met a <em>limit</em> of the model, which makes the
- * affected facts unknown.
+ * <p>Linux has state that the model lacks. Small trackers, such as {@link VmaOrigins}, follow each operation to notice
+ * where that state could matter. The run has then met a <em>limit</em> of the model, and the affected facts are
+ * reported as unknown.
  */
 final class CaseRunRecorder {
     private final Litmus.Case testCase;
     private final List<Call> calls;
+
+    /** The implementation and the specification, which take each operation together. */
     private final LiveRun run;
 
-    /** Notes, over all runs of the case, which settings have had an effect. */
+    /** Notes which settings of the test have had an effect. Shared by all runs of the same program. */
     private final SetupEffects effects;
 
     private final CaseKernelChoices kernelChoices;
@@ -40,9 +44,13 @@ final class CaseRunRecorder {
     /** What each call has shown so far, by its index. */
     private final List<CallFacts> factsByCall = new ArrayList<>();
 
-    // The trackers of state that the model lacks.
+    /** Tracks the PTEs that only the hardware has made dirty. */
     private final HardwareDirtyBits dirtyBits = new HardwareDirtyBits();
+
+    /** Tracks the adjacent VMAs that Linux may not have merged. */
     private final VmaOrigins vmaOrigins = new VmaOrigins();
+
+    /** Tracks the size of the folio for which each swap slot was allocated. */
     private final SlotOrigins slotOrigins = new SlotOrigins();
 
     private boolean hasInjectedFailure;
@@ -69,7 +77,7 @@ final class CaseRunRecorder {
         }
     }
 
-    /** Records what a move of a call reports, such as the call's result. */
+    /** Records the <em>remarks</em> of a move: the values and events that it reports, such as the call's result. */
     void noteRemarks(int callIndex, PlanMove move) throws UnsupportedByModel {
         for (Remark remark : move.remarks()) {
             noteRemark(remark);
@@ -77,7 +85,7 @@ final class CaseRunRecorder {
         }
     }
 
-    /** Acts on what a plan reports about the run itself: a lacking feature, an injected failure, or a limit. */
+    /** Acts on a remark about the whole run: the model lacks a feature, an allocation was made to fail, or a limit. */
     private void noteRemark(Remark remark) throws UnsupportedByModel {
         if (remark.kind() == Remark.Kind.LACKS) {
             throw new UnsupportedByModel(remark.value());
@@ -97,9 +105,10 @@ final class CaseRunRecorder {
         factsByCall.get(callIndex).counters().begin(run.machine());
     }
 
-    /** Takes the operation of a move, and tells the trackers about it. */
+    /** Runs {@code op}, which is the operation of {@code move}, and tells the trackers about it. */
     void takeOperation(int callIndex, CallInProgress current, PlanMove move, Op op) throws UnsupportedByModel {
         Machine before = run.machine();
+        // Throws if a kernel setting that the model lacks, such as MADV_HUGEPAGE, would matter for this operation.
         settings.requireSettingsIrrelevant(op, before);
         // Linux may read pages of different folios back as one large folio, depending on their swap slots.
         if (op instanceof SwapIn.Lookup fault
@@ -121,8 +130,9 @@ final class CaseRunRecorder {
     void endCall(int callIndex) {
         Call call = calls.get(callIndex);
         CallFacts callFacts = factsByCall.get(callIndex);
-        // On a machine with large folios: Linux may have a VMA boundary inside a folio where the model has none.
-        if (run.machine().bounds().order() > 0 && vmaOrigins.hasBoundaryInFolio(run.machine())) {
+        // Linux may have a VMA boundary inside a large folio where the model has none.
+        boolean allowsLargeFolios = run.machine().bounds().order() > 0;
+        if (allowsLargeFolios && vmaOrigins.hasBoundaryInFolio(run.machine())) {
             limits.add(PlanLimit.UNMERGED_VMAS);
         }
         // Linux frees slots more eagerly once swap is half full, and the model does not follow that.
@@ -132,6 +142,7 @@ final class CaseRunRecorder {
         if (call.type() == CallType.FREE) {
             limits.afterMadvFree();
         }
+        // The call "observe" reports the state of its pages, such as their PTE bits and flags.
         if (call.type() == CallType.OBSERVE && !run.isOver()) {
             callFacts.observe(new PageFacts(run, MmId.of(call.mm()), dirtyBits, kernelChoices));
         }
@@ -141,11 +152,11 @@ final class CaseRunRecorder {
         effects.add(callFacts.counters(), run.machine());
     }
 
-    /** The outcome so far: the facts that the calls have shown, and the counters and costs that the test asks for. */
+    /** The outcome so far: the facts that the calls have shown, and the counters that the test asks for. */
     RunOutcome outcome() {
         RunOutcome shown =
                 new RunOutcome(factsByCall.stream().map(CallFacts::shown).toList());
-        // The lambda supplies each counter or cost that the test names, from the call that it belongs to.
+        // For each counter that the test names, such as "faults", the lambda fetches the value from the counter's call.
         return testCase.facts()
                 .outcomeOf(
                         shown,

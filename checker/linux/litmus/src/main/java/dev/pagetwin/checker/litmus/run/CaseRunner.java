@@ -20,23 +20,27 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Runs one case (one concrete program) of a litmus test on a design (an implementation of the model) in every possible
- * way, and collects the outcomes and failures. There is a run ({@link CaseRun}) for each interleaving, each injected
- * failure, each choice of readahead, and each release of Linux that acts differently.
+ * Runs a <em>case</em> on the model in every possible way. A case is one concrete program of a litmus test: a short
+ * list of system calls and memory accesses. There is a run ({@link CaseRun}) for each interleaving, each allocation
+ * that is made to fail, each choice of readahead, and each release of Linux that acts differently.
+ *
+ * <p>Each run compares a <em>design</em> (the implementation under test) with the specification, and fails if they
+ * diverge. Otherwise the run has an <em>outcome</em>: the values that its calls have shown, such as results and tags.
  *
  * <p>A design's state cannot be copied, so each run starts at boot. The runs with the fewest preemptions come first.
  * When a budget of work is used up, the rest are left out, and the result says so.
  */
 public final class CaseRunner {
     /**
-     * The budget of work for one case. Each step costs {@link #FIXED_WORK_PER_STEP} plus the size of the
-     * machine. No further run starts once the budget is used up.
+     * The budget of work for one case. Each step (an operation of the specification) costs {@link #FIXED_WORK_PER_STEP}
+     * plus the size of the machine, which is its number of PTEs, frames, swap slots and shmem pages. No further run
+     * starts once the budget is used up.
      */
     private static final long WORK_BUDGET = 30_000_000;
 
     /**
-     * The number of runs that a case gets even if its budget is used up. A case with a THP would otherwise get only one
-     * or two.
+     * The number of runs that a case gets even if its budget is used up. A case with a THP needs a large machine, and
+     * would otherwise get only one or two runs.
      */
     private static final int MIN_RUNS = 16;
 
@@ -49,18 +53,19 @@ public final class CaseRunner {
      */
     private static final int MAX_SIZE_COMPARED_EACH_STEP = 1000;
 
-    /** The most steps (operations of the specification) in one run. A case with a longer run is not supported. */
+    /** The most steps in one run. A case with a longer run is not supported. */
     private static final int MAX_STEPS = 200_000;
 
-    /**
-     * What the runs of one case have found so far: the runs with each outcome, the first run with each kind of failure,
-     * and the limits that were met. A limit is a known difference between the model and Linux, and is stored with the
-     * names of the facts that it has made unknown.
-     */
+    /** What the runs of one case have found so far. */
     private static final class Findings {
         final Map<RunOutcome, CaseResult.Runs> outcomes = new LinkedHashMap<>();
+
+        /** The first run with each kind of divergence, by a short description of that kind. */
         final Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
+
+        /** The known differences from Linux that were met, each with the names of the values that it made unknown. */
         final Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
+
         int failedRuns;
 
         void addFailure(CaseResult.FailedRun run) {
@@ -78,7 +83,10 @@ public final class CaseRunner {
     }
 
     private final Design design;
+
+    /** How strictly the design is compared with the specification. */
     private final Compare compare;
+
     private final long workBudget;
 
     public CaseRunner(Design design, Compare compare) {
@@ -94,7 +102,7 @@ public final class CaseRunner {
     /**
      * Makes all runs of a case of a test, which must be written for 4K pages.
      *
-     * @throws Unsupported if the design meets a limit of pagetwin
+     * @throws Unsupported if the design does something that pagetwin cannot check
      */
     public CaseResult run(Litmus test, Litmus.Case testCase) {
         try {
@@ -107,10 +115,10 @@ public final class CaseRunner {
     }
 
     /**
-     * Returns the steps of one run of a case. It picks a failing run if there is one, and otherwise a run that meets
-     * the test's {@code assume} lines.
+     * Returns the steps of one run of a case. It picks a failing run if there is one. Otherwise it picks a run whose
+     * outcome satisfies the conditions in the test's {@code assume} lines.
      *
-     * @throws Unsupported if the model lacks something of the case, or the assumptions leave no run
+     * @throws Unsupported if the model cannot run the case, or if no run satisfies those conditions
      */
     public SizedRun example(Litmus test, Litmus.Case testCase) {
         CaseResult result = run(test, testCase);
@@ -118,10 +126,12 @@ public final class CaseRunner {
             throw new Unsupported(test.name() + ": " + result.skipReason());
         }
         if (!result.failures().isEmpty()) {
-            return new SizedRun(
-                    result.failures().get(0).bounds(), result.failures().get(0).ops());
+            CaseResult.FailedRun failure = result.failures().get(0);
+            return new SizedRun(failure.bounds(), failure.ops());
         }
         for (Map.Entry<RunOutcome, CaseResult.Runs> runs : result.outcomes().entrySet()) {
+            // A case may have more calls than the test's file, where a line "any" stands for them. The assume lines
+            // number the calls as the file does.
             RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(runs.getKey());
             if (!test.breaksAssumption(testCase, outcome)) {
                 return runs.getValue().witness();
@@ -188,8 +198,8 @@ public final class CaseRunner {
     }
 
     /**
-     * Runs the cleanup steps, in which the design is checked once more. Throws if the run was cut off at
-     * {@link #MAX_STEPS}.
+     * Reads all pages back and frees everything, which reveals lost tags and leaks in the design. Throws if the run was
+     * cut off at {@link #MAX_STEPS}.
      */
     private static void cleanUp(LiveRun run) throws UnsupportedByModel {
         Cleanup.end(run);

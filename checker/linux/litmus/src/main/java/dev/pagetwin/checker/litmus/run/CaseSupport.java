@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Rejects a case of a litmus test that the model cannot run, before any run starts. It checks the settings, and
+ * Rejects a test program that the model cannot run, before any run starts. Such a program is one <em>case</em> of a
+ * litmus test: a {@code setup} line with settings, followed by system calls. This class checks the settings, and
  * combinations of calls. {@link CallPlans#unsupportedPartOf} checks each single call.
  */
 final class CaseSupport {
@@ -32,28 +33,33 @@ final class CaseSupport {
         Program program = testCase.program();
         Call setup = program.setup();
         for (Arg arg : setup.type().args()) {
-            require(SUPPORTED_SETTINGS.contains(arg) || !setup.has(arg), setup, arg, "");
+            require(SUPPORTED_SETTINGS.contains(arg) || !setup.has(arg), setup, arg);
         }
-        require(SWAP_DEVICES.contains(setup.valueText(Arg.SWAP)), setup, Arg.SWAP, "");
-        require(setup.get(Arg.ORDER) <= Bounds.MAX_ORDER, setup, Arg.ORDER, "");
+        require(SWAP_DEVICES.contains(setup.valueText(Arg.SWAP)), setup, Arg.SWAP);
+        require(setup.get(Arg.ORDER) <= Bounds.MAX_ORDER, setup, Arg.ORDER);
         for (int i = 0; i < program.calls().size(); i++) {
             Call call = program.calls().get(i);
             String unsupportedPart = CallPlans.unsupportedPartOf(call);
             if (unsupportedPart != null) {
                 throw new UnsupportedByModel(unsupportedPart);
             }
-            require(call.get(Arg.ORDER) <= Bounds.MAX_ORDER, call, Arg.ORDER, "");
-            require(
-                    !call.has(Arg.FAIL_NTH) || i == testCase.sweptFailureCall(),
-                    call,
-                    Arg.FAIL_NTH,
-                    "; write fail-nth=*");
-            require(!call.has(Arg.DELAY) || i == testCase.sweptDelayCall(), call, Arg.DELAY, "; write delay=*");
+            require(call.get(Arg.ORDER) <= Bounds.MAX_ORDER, call, Arg.ORDER);
+            // The model cannot fail one given allocation (fail-nth=3), or start a race after a given time (delay=100).
+            // It supports only the value *, which tries every allocation or every moment.
+            boolean hasFixedFailure = call.has(Arg.FAIL_NTH) && i != testCase.sweptFailureCall();
+            require(!hasFixedFailure, call, Arg.FAIL_NTH, "; write fail-nth=*");
+            boolean hasFixedDelay = call.has(Arg.DELAY) && i != testCase.sweptDelayCall();
+            require(!hasFixedDelay, call, Arg.DELAY, "; write delay=*");
         }
+        // A Step is either a single call, or the calls of one race.
         for (Step step : program.steps()) {
             checkExit(step.calls());
         }
         checkKsm(program.calls());
+    }
+
+    private static void require(boolean isSupported, Call call, Arg arg) throws UnsupportedByModel {
+        require(isSupported, call, arg, /* advice= */ "");
     }
 
     /** Throws unless {@code isSupported}, and names the argument with its value, followed by {@code advice}. */
@@ -63,6 +69,9 @@ final class CaseSupport {
         }
     }
 
+    /**
+     * Rejects a race between an exit and another call of the same process. The first call races with all the others.
+     */
     private static void checkExit(List<Call> race) throws UnsupportedByModel {
         Call first = race.get(0);
         for (Call other : race.subList(1, race.size())) {
@@ -73,8 +82,9 @@ final class CaseSupport {
     }
 
     /**
-     * Allows {@code ksm} calls on one range only. ksmd also scans the ranges of earlier calls, wherever fork and mremap
-     * have taken them, and the model does not.
+     * Requires that all {@code ksm} calls name the same range, with no fork or mremap between them. In the model, such
+     * a call scans only its own range. In Linux, ksmd also scans the ranges of earlier calls, even after fork has
+     * copied them or mremap has moved them.
      */
     private static void checkKsm(List<Call> calls) throws UnsupportedByModel {
         Call earlierKsm = null;
@@ -87,8 +97,9 @@ final class CaseSupport {
                 }
                 earlierKsm = call;
             }
-            hasForkOrMremapSinceKsm |=
-                    earlierKsm != null && (call.type() == CallType.FORK || call.type() == CallType.MREMAP);
+            if (earlierKsm != null && (call.type() == CallType.FORK || call.type() == CallType.MREMAP)) {
+                hasForkOrMremapSinceKsm = true;
+            }
         }
     }
 }

@@ -13,12 +13,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Translates the model's page data back into the byte that a litmus test has written.
+ * Translates the model's page data back into the byte that a test program has written.
  *
- * <p>A test can write any byte to any granule. A page of the model holds just one of 16 values
- * ({@link CallPlans#dataValue}), so the translation loses information. This class looks at all writes of the program.
- * It finds the written bytes that map to the model's value and that can have reached the address. If there is exactly
- * one, that byte is the answer. Otherwise the data is reported as unknown.
+ * <p>A program can fill any granule (16 bytes of a page) with any byte. The model keeps just one of 16 values for a
+ * whole page ({@link CallPlans#dataValue}). For example, the bytes 1 and 16 both become the value 1.
+ *
+ * <p>To translate a value back, this class looks at all writes of the program. It collects the bytes that become this
+ * value, and that can have reached the address. If there is exactly one such byte, that byte is the answer. Otherwise
+ * the data is reported as unknown.
  */
 final class DataValues {
     /** The granules from {@code first} up to, but not including, {@code end}. */
@@ -34,12 +36,13 @@ final class DataValues {
     /** For each address, the bytes that are written to it or that mremap moves to it. */
     private final Map<Integer, Set<Integer>> bytesByAddress = new HashMap<>();
 
+    /** The distinct ranges of granules that the program's writes cover within a page. */
     private final Set<GranuleRange> granuleRanges = new HashSet<>();
 
     /** Whether some call gives the granules of a page different bytes. */
     private final boolean variesByGranule;
 
-    /** Whether data can reach another address through the file. */
+    /** Whether the program may map its file. Data can then reach any address through the file. */
     private final boolean usesFile;
 
     DataValues(Program program) throws UnsupportedByModel {
@@ -47,8 +50,8 @@ final class DataValues {
                 .anyMatch(call ->
                         call.type().takes(Arg.DATA) && call.is(Arg.VARY, "by-granule") && call.has(Arg.GRANULES));
         usesFile = program.uses(Arg.MAP);
-        // In a race, a store that the test lists after an mremap may run before that mremap. The second pass moves its
-        // bytes too.
+        // In a race, a store that is listed after an mremap may run before it. The mremap then moves the stored bytes
+        // too. A second pass over the calls accounts for that.
         int passes = program.uses(Arg.RACE) ? 2 : 1;
         for (int pass = 0; pass < passes; pass++) {
             for (Call call : program.calls()) {
@@ -60,8 +63,8 @@ final class DataValues {
                 }
             }
         }
-        boolean hasUnevenPages = variesByGranule || granuleRanges.size() > 1;
-        requireOneValuePerPageSuffices(program, bytes, hasUnevenPages);
+        boolean granulesMayDiffer = variesByGranule || granuleRanges.size() > 1;
+        requireOneValuePerPageSuffices(program, bytes, granulesMayDiffer);
     }
 
     private static void addWrite(
@@ -82,13 +85,15 @@ final class DataValues {
     }
 
     /**
-     * The kernel also looks at data, to find zero-filled and equal pages. This method throws, and so skips the
-     * test, if the model's single value per page could give another answer than the real bytes.
+     * Throws, and so skips the test, if one value for each page is too coarse. The kernel looks at data to find
+     * zero-filled pages, and to find equal pages for KSM. With its single value, the model could decide differently.
+     *
+     * @param granulesMayDiffer whether the written granules of a page may hold different bytes
      */
-    private static void requireOneValuePerPageSuffices(Program program, Set<Integer> bytes, boolean hasUnevenPages)
+    private static void requireOneValuePerPageSuffices(Program program, Set<Integer> bytes, boolean granulesMayDiffer)
             throws UnsupportedByModel {
         boolean usesKsm = program.calls().stream().anyMatch(call -> call.type() == CallType.KSM);
-        if (hasUnevenPages && (usesKsm || bytes.contains(0))) {
+        if (granulesMayDiffer && (usesKsm || bytes.contains(0))) {
             throw new UnsupportedByModel("different data in the granules of a page");
         }
         // Two different bytes with the same model value would make KSM merge pages that differ.
@@ -104,7 +109,7 @@ final class DataValues {
     /**
      * Returns the byte that a test reads from a granule, or {@link RunOutcome#UNKNOWN}.
      *
-     * @param value the model's value of the page
+     * @param value the model's value of the page, or {@link RunOutcome#NOTHING} if the read has faulted
      */
     String fact(String value, int va, int granule) {
         if (value.equals(RunOutcome.NOTHING)) {
@@ -118,6 +123,7 @@ final class DataValues {
         List<Integer> candidates = reachable.stream()
                 .filter(written -> CallPlans.dataValue(written) == Integer.parseInt(value))
                 .toList();
+        // If the writes cover different granules, the page's value may come from a write that missed this granule.
         boolean allWritesCoverSameGranules = granuleRanges.size() == 1 && !variesByGranule;
         return candidates.size() == 1 && allWritesCoverSameGranules
                 ? candidates.get(0).toString()

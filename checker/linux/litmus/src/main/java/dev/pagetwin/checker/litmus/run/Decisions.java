@@ -10,19 +10,23 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Enumerates the runs of a case by replaying decisions, as a stateless model checker does.
+ * Enumerates all ways to run a test program by replaying decisions, as a stateless model checker does.
  *
- * <p>A run calls {@link #choose} wherever it has several options. The first run always takes option 0, and each option
- * that it does not take is queued as a {@link Branch}. A later run repeats the decisions up to its branch, takes the
- * other option there, and queues the alternatives of the decisions after it. Branches with fewer preemptions run first.
+ * <p>A run calls {@link #choose} wherever it has several options, such as which thread goes next. The first run always
+ * takes option 0. Each option that it does not take is queued as a {@link Branch}, for a later run. That run repeats
+ * the decisions before the branch, and takes the branch's option. From there on it again takes option 0, and queues the
+ * other options. Branches with fewer preemptions run first.
+ *
+ * <p>For example, with two decisions of two options each, the runs take the options 0 0, 1 0, 0 1 and 1 1.
  */
 final class Decisions {
     /**
      * A run that is still to be made. It repeats its parent's decisions up to one point, and takes a different option
      * there. At each later decision it takes option 0.
      *
-     * @param decision the index of that decision in the run
-     * @param preemptions how many of the run's options preempt a thread
+     * @param parent the branch of the run that has queued this one; null for the first run
+     * @param decision the index of the decision at which this run differs from its parent
+     * @param preemptions how many of the options that this run takes preempt a thread
      * @param serial the order in which the branches were queued
      */
     private record Branch(@Nullable Branch parent, int decision, int option, int preemptions, long serial) {}
@@ -40,19 +44,23 @@ final class Decisions {
     private final Map<Integer, Integer> replayedOptions = new HashMap<>();
 
     private Branch current = ROOT;
+
+    /** The index of the current run's next decision. */
     private int nextDecision;
+
     private long branchCount;
 
     /** The states that were passed to {@link #revisits}. */
     private final Set<Object> recordedStates = new HashSet<>();
 
+    /** False from {@link #stopBranching} until the next run begins. */
     private boolean queuesAlternatives;
 
     Decisions() {
         pending.add(ROOT);
     }
 
-    /** Returns false if every run has been made. */
+    /** Begins the next queued run. Returns false if every run has been made. */
     boolean startNextRun() {
         if (pending.isEmpty()) {
             return false;
@@ -75,10 +83,12 @@ final class Decisions {
     int choose(int options, int firstPreempting) {
         int decision = nextDecision++;
         // The alternatives of a decision that is only being replayed were queued by an earlier run.
-        boolean queuesHere = queuesAlternatives && decision > current.decision();
-        for (int option = 1; queuesHere && option < options; option++) {
-            int preemptions = current.preemptions() + (option < firstPreempting ? 0 : 1);
-            pending.add(new Branch(current, decision, option, preemptions, ++branchCount));
+        boolean isNewDecision = decision > current.decision();
+        if (queuesAlternatives && isNewDecision) {
+            for (int option = 1; option < options; option++) {
+                int preemptions = current.preemptions() + (option < firstPreempting ? 0 : 1);
+                pending.add(new Branch(current, decision, option, preemptions, ++branchCount));
+            }
         }
         return replayedOptions.getOrDefault(decision, 0);
     }
@@ -89,11 +99,14 @@ final class Decisions {
     }
 
     /**
-     * Records a state, which must determine the rest of the run. Returns whether an earlier run has reached the same
-     * state by other decisions. If so, that run has queued all continuations already.
+     * Records a state, and returns whether an earlier run has reached the same state by other decisions. If so, that
+     * run has queued all continuations already.
+     *
+     * @param state everything on which the rest of the run depends
      */
     boolean revisits(Object state) {
         boolean wasSeenBefore = !recordedStates.add(state);
+        // While a run still replays its parent's decisions, it only sees the parent's states again. Those do not count.
         boolean isPastReplay = nextDecision > current.decision();
         return wasSeenBefore && isPastReplay;
     }

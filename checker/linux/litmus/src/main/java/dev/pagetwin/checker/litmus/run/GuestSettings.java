@@ -28,12 +28,12 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Tracks the kernel settings that the calls of a litmus test can change, and that the model's state does not have: the
- * enabled folio sizes, the swap device, and madvise flags such as {@code MADV_HUGEPAGE}. "Guest" is the VM in which the
- * same test runs on a real kernel.
+ * Tracks the kernel settings that the calls of a test program can change, but that the model's state does not have: the
+ * enabled folio sizes, the swap device, and madvise flags such as {@code MADV_HUGEPAGE}. The <em>guest</em> is the VM
+ * in which the same program runs on a real kernel.
  *
- * <p>The run goes on as long as these settings make no difference. When one of them would matter,
- * {@link #requireSettingsIrrelevant} ends the case with SKIP.
+ * <p>The model can run the program as long as the missing settings make no difference. When one of them would matter,
+ * {@link #requireSettingsIrrelevant} throws, and the program is reported as skipped.
  */
 final class GuestSettings {
     /** The number of slots in the guest's swap file. */
@@ -42,11 +42,15 @@ final class GuestSettings {
     /** The number of slots in the guest's ordinary swap devices. */
     private static final int DEVICE_SLOTS = 4095;
 
+    /** The program's first line, which holds the initial settings. */
     private final Call setup;
-    /** Makes the plan of each call (the operations that Linux takes for it), with the current folio sizes. */
+
+    /** Says which operations of the specification each call runs. That depends on the enabled folio sizes. */
     private CallPlans plans;
 
+    /** The current swap device, as a value of the argument {@code swap=}. */
     private int swapDevice;
+
     /** Whether large folios are enabled for shmem. */
     private boolean hasLargeShmemFolios;
     /** Whether the test has used {@code MADV_NOHUGEPAGE} so far. */
@@ -55,12 +59,12 @@ final class GuestSettings {
     private boolean usedHugePageAdvice;
 
     /**
-     * The addresses at which {@code MADV_HUGEPAGE} or {@code MADV_MERGEABLE} has begun or ended, and so may have split
-     * a VMA.
+     * The addresses at which a range of {@code MADV_HUGEPAGE} or {@code MADV_MERGEABLE} begins or ends. Linux may have
+     * split a VMA there, while the model has not.
      */
     private final Set<Integer> adviceBoundaries = new HashSet<>();
 
-    /** Whether an mremap has come after one of these madvise calls, so that the boundaries may be out of date. */
+    /** Whether an mremap may have moved one of those ranges, so that {@link #adviceBoundaries} is out of date. */
     private boolean hasMovedAdvice;
 
     GuestSettings(Program program) {
@@ -91,6 +95,7 @@ final class GuestSettings {
                 plans = new CallPlans(FolioSizes.of(call), plans.shownGranules());
                 hasLargeShmemFolios = call.has(Arg.ORDER);
             }
+            // In a test, swapoff ends by turning on the device that its argument names.
             case SWAPOFF -> swapDevice = call.get(Arg.SWAP);
             case NOHUGEPAGE -> usedNoHugePageAdvice = true;
             case HUGEPAGE, KSM -> {
@@ -133,9 +138,13 @@ final class GuestSettings {
         }
     }
 
-    /** Whether the large folio that an operation allocates would lie across one of the {@link #adviceBoundaries}. */
+    /**
+     * Whether the large folio that an operation allocates would lie across one of the {@link #adviceBoundaries}.
+     *
+     * @param op a {@code Large.Fault}, {@code LargeSwapIn.Read}, {@code Pmd.Fault} or {@code Collapse}
+     */
     private boolean spansAdviceBoundary(Op op, Machine m) {
-        int pages = 1 << m.bounds().order();
+        int pages = 1 << m.bounds().order(); // the largest folio size, unless the operation names an order
         Va va;
         if (op instanceof Large.Fault fault) {
             va = fault.va();
@@ -144,8 +153,10 @@ final class GuestSettings {
             // The address of the swap fault in progress.
             va = m.call(read.mm(), SwappingIn.class).va();
             pages = 1 << read.order();
+        } else if (op instanceof Pmd.Fault fault) {
+            va = fault.va();
         } else {
-            va = op instanceof Pmd.Fault fault ? fault.va() : ((Collapse) op).va();
+            va = ((Collapse) op).va();
         }
         int first = va.index() / pages * pages; // rounded down to the folio's start
         return IntStream.range(first + 1, first + pages).anyMatch(adviceBoundaries::contains);

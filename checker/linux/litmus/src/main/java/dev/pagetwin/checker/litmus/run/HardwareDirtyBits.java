@@ -17,14 +17,14 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tracks the PTEs that only the hardware has made dirty, for the fact {@code sw-dirty} of a litmus test.
+ * Tracks the PTEs that only the hardware has made dirty, so that a test can report their software dirty bit correctly.
  *
  * <p>On arm64, a store through a clean, writable PTE clears its read-only bit, and leaves the software dirty bit unset.
- * The implementation models that difference only if it has contpte. Otherwise, and for PMD mappings, this class makes
- * up for it by watching each step.
+ * The implementation tells these two kinds of dirty apart only for PTEs, and only on a machine with contpte. This class
+ * covers the rest by watching each operation: all PMD mappings, and the PTEs of a machine without contpte.
  */
 final class HardwareDirtyBits {
-    /** A writable PTE, or a PMD mapping by its first address and page. */
+    /** A writable PTE or PMD mapping. For a PMD mapping, {@code va} and {@code page} are the first of its range. */
     private record Mapping(MmId mm, Va va, Pfn page, boolean isPmd, boolean tagged) {}
 
     /** The mappings that are dirty without the software bit. */
@@ -36,7 +36,8 @@ final class HardwareDirtyBits {
         } else if (op instanceof Stg stg) {
             afterWrite(before, stg.mm(), stg.va());
         }
-        // The kernel moves the state into the software bit whenever it changes a PTE, but mremap keeps the bits.
+        // Whenever the kernel changes a PTE, it moves the dirty state into the software bit, so the PTE is forgotten
+        // here. The exception is mremap, which moves the PTE to another address with its bits unchanged.
         List<Mapping> changed = hardwareDirty.stream()
                 .filter(mapping -> !isDirtyIn(after, mapping))
                 .toList();
@@ -58,11 +59,12 @@ final class HardwareDirtyBits {
         }
     }
 
+    /** Notes a store of data ({@code Store}) or of a tag ({@code Stg}). */
     private void afterWrite(Machine before, MmId mm, Va va) {
         Mapping mapping = writableMapping(before, mm, va);
         boolean hasContpte = before.bounds().cont() > 1;
-        boolean isTracked = !hasContpte || before.mm(mm).pmdMapped(va);
-        if (mapping != null && isTracked && !before.mm(mm).presentAt(va).dirty()) {
+        boolean needsTrackingHere = !hasContpte || before.mm(mm).pmdMapped(va);
+        if (mapping != null && needsTrackingHere && !before.mm(mm).presentAt(va).dirty()) {
             hardwareDirty.add(mapping);
         }
     }
@@ -75,17 +77,19 @@ final class HardwareDirtyBits {
                 && m.mm(mm).presentAt(mapping.va()).dirty();
     }
 
+    /** The mapping at an address; null unless it is present and writable. */
     private static @Nullable Mapping writableMapping(Machine m, MmId mm, Va va) {
         Pte.Present pte = m.mm(mm).present(va);
         if (pte == null || !pte.prot().writable()) {
             return null;
         }
-        Va pmd = m.mm(mm).leafOf(va);
-        return pmd == null
+        Va pmdStart = m.mm(mm).leafOf(va); // null unless a PMD maps va
+        return pmdStart == null
                 ? new Mapping(mm, va, pte.page(), /* isPmd= */ false, pte.tagged())
-                : new Mapping(mm, pmd, m.head(pte.page()), /* isPmd= */ true, pte.tagged());
+                : new Mapping(mm, pmdStart, m.head(pte.page()), /* isPmd= */ true, pte.tagged());
     }
 
+    /** Whether the mapping at an address was made dirty by the hardware alone, as far as this class tracks it. */
     boolean lacksSoftwareBit(Machine m, MmId mm, Va va) {
         Mapping mapping = writableMapping(m, mm, va);
         return mapping != null && hardwareDirty.contains(mapping);

@@ -15,17 +15,28 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A known difference between the model and Linux, as a section of the resource {@code limits.txt}. Litmus tests use it
- * to report the facts that it affects as unknown. The command {@code conform}, which checks a real kernel against the
- * model, uses it to explain mismatches.
+ * A <em>limit</em>: a known difference between the model and Linux. Each is a section of the resource {@code
+ * limits.txt}, such as this shortened one:
  *
- * @param difference what Linux does, in one sentence
- * @param reason why the model does not
- * @param name the name by which a plan records that it has met the limit; null if a test that would meet it is skipped
- * @param facts the facts that are unknown from then on
- * @param onlyInSwap whether those are unknown only for pages that have a swap slot and no present PTE
- * @param titles the mismatches that the limit explains. Each is a release or {@code all}, a space, and the mismatch's
- *     title
+ * <pre>
+ * A collapse ends in a PMD mapping.
+ *   why The model collapses to any order, and maps the new folio with PTEs.
+ *   name collapse_to_pmd
+ *   facts block cont
+ *   title all collapse on writable anon: +PMD
+ * </pre>
+ *
+ * <p>When a test on the model meets a limit, it reports the values that the limit affects as unknown. The command
+ * {@code conform} checks a real kernel against the model, and uses the limits to explain the mismatches that it finds.
+ *
+ * @param difference what Linux does differently, in one sentence: the section's heading
+ * @param reason why the model does not do the same
+ * @param name the constant by which a run records that it has met the limit. Null if no run can meet it, because such
+ *     tests are skipped
+ * @param facts the names of the values that are unknown once a run has met the limit
+ * @param onlyInSwap whether those values are unknown only for pages that have a swap slot and no present PTE
+ * @param titles the mismatches that the limit explains. Each begins with a release or {@code all}. The rest, after a
+ *     space, is the title that {@code conform} prints for the mismatch
  */
 public record ModelLimit(
         String difference,
@@ -43,9 +54,10 @@ public record ModelLimit(
         List<String> names = section.values("name");
         Set<String> facts =
                 new HashSet<>(List.of(String.join(" ", section.values("facts")).split(" ")));
-        // The word "observe" stands for all facts of a page.
+        // The word "observe" stands for all values that the test call "observe" reports about a page.
         if (facts.remove("observe")) {
-            facts.addAll(RunOutcome.factNamesShownBy(Call.of(CallType.OBSERVE).with(Arg.VIEW, "each")));
+            Call observeEachPage = Call.of(CallType.OBSERVE).with(Arg.VIEW, "each");
+            facts.addAll(RunOutcome.factNamesShownBy(observeEachPage));
             facts.remove(RunOutcome.RESULT);
         }
         return new ModelLimit(

@@ -20,13 +20,13 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Computes what the call {@code observe} reports about a page on the model. These are <em>facts</em>: named values such
- * as {@code dirty=yes}. On a real kernel the same facts come from the PTE, from pagemap and from
+ * Computes the state of a page on the model, for a test's call {@code observe}. The state consists of <em>facts</em>:
+ * named values such as {@code dirty=yes}. On a real kernel the same facts come from the PTE, from pagemap and from
  * {@code /proc/kpageflags}.
  *
- * <p>The bits of a PTE are read from the page tables of the design (the implementation under test), and all else from
- * the specification's state. A fact that the model cannot tell is left out, and so is unknown. That applies to
- * {@code young}, since the model's fork and swapoff do not age PTEs, and to the LRU flags once a VMA is locked.
+ * <p>The bits of a PTE are read from the page tables of the implementation, and all else from the specification's
+ * state. A fact that the model cannot tell is left out, and the caller reports it as unknown. One example is {@code
+ * young} for a present PTE, since the model's fork and swapoff do not age PTEs.
  */
 final class PageFacts {
     /** The bit number of each fact in a present PTE, which the implementation encodes as arm64 does. */
@@ -55,7 +55,7 @@ final class PageFacts {
     private final MmId mm;
     private final HardwareDirtyBits dirtyBits;
 
-    /** The implementation's raw values. A PTE's key is its process and its address, separated by a space. */
+    /** The implementation's PTEs as 64-bit words. The key is the process and the address, separated by a space. */
     private final Map<String, Long> encodedPtes;
 
     /** Whether any process has a locked VMA. The flags {@code mlocked} and {@code unevictable} are then unknown. */
@@ -77,7 +77,7 @@ final class PageFacts {
         Map<String, String> facts = new HashMap<>();
         ALWAYS_FALSE.forEach(name -> facts.put(name, RunOutcome.NO));
         Pte pte = m.mm(mm).ptes().get(va);
-        Offset offset = m.offset(mm, va);
+        Offset offset = m.offset(mm, va); // the offset in the shmem file; null for private memory
         Pfn page = m.mm(mm).page(va);
         SlotId slot = pte instanceof Pte.Swap entry ? entry.slot() : null;
         // Find the page and the swap slot behind the address. For shmem without a PTE, ask the page cache.
@@ -97,9 +97,8 @@ final class PageFacts {
         } else {
             addPhysicalPage(facts, page, /* isPrivate= */ offset == null);
         }
-        facts.put(
-                RunOutcome.SAVED_TAGS,
-                yesOrNo(slot != null && m.tagStore().saved().has(slot)));
+        boolean hasSavedTags = slot != null && m.tagStore().saved().has(slot);
+        facts.put(RunOutcome.SAVED_TAGS, yesOrNo(hasSavedTags));
         facts.put(RunOutcome.SWAP_COUNT, Integer.toString(slot == null ? 0 : m.users(slot)));
         return facts;
     }
@@ -109,19 +108,20 @@ final class PageFacts {
         return m.mm(mm).mapped(va) == null && Willneed.slotAt(m, mm, va) != null;
     }
 
+    /** Adds the facts that come from the PTE and from pagemap. {@code pte} is null if the PTE is empty. */
     private void addPte(Map<String, String> facts, Va va, @Nullable Pte pte) {
         boolean present = pte instanceof Pte.Mapped;
         long encoded = present ? encodedPtes.getOrDefault(mm + " " + va, 0L) : 0;
         PTE_BITS.forEach((name, bit) -> facts.put(name, yesOrNo(hasBit(encoded, bit))));
         boolean isValid = hasBit(encoded, /* bit= */ 0);
         facts.put("non-present", yesOrNo(pte != null && !isValid));
-        facts.put("block", yesOrNo(present && m.mm(mm).pmdMapped(va)));
+        facts.put("block", yesOrNo(present && m.mm(mm).pmdMapped(va))); // arm64 calls a PMD mapping a block
         facts.put("present", yesOrNo(present));
         facts.put("swapped", yesOrNo(pte != null && !present));
         facts.put("file", yesOrNo(pte != null && m.offset(mm, va) != null));
         facts.put("exclusive", yesOrNo(pte instanceof Pte.Present entry && pagemapExclusiveBit(va, entry.page())));
         facts.put("zero", yesOrNo(pte instanceof Pte.Zero));
-        // "young" is known only without a present PTE.
+        // Without a present PTE, "young" is false. With one, it is left out as unknown.
         if (!present) {
             facts.put("young", RunOutcome.NO);
         } else if (dirtyBits.lacksSoftwareBit(m, mm, va)) {
@@ -134,7 +134,7 @@ final class PageFacts {
     private boolean pagemapExclusiveBit(Va va, Pfn page) {
         boolean pageIsExclusive = m.mappings(page) == 1;
         boolean headIsExclusive = m.mm(mm).pmdMapped(va) ? m.mappings(m.head(page)) == 1 : pageIsExclusive;
-        // Asking for the release forces the run to pick a release, so ask only if the answer matters.
+        // followsLinux73() makes the test run once for each release, so call it only if the two answers differ.
         boolean goesByHead = pageIsExclusive != headIsExclusive && kernelChoices.followsLinux73();
         return goesByHead ? headIsExclusive : pageIsExclusive;
     }

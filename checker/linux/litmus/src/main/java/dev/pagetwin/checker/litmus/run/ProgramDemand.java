@@ -9,15 +9,21 @@ import dev.pagetwin.spec.Bounds;
 import java.util.Set;
 
 /**
- * What the calls of a litmus test's program use: how many processes, addresses, pages and so on. {@link
- * CaseBounds} sizes the model's machine by these numbers.
+ * Measures what a test program needs: how many processes, addresses, pages and so on. {@link CaseBounds} sizes the
+ * model's machine by these numbers.
  */
 final class ProgramDemand {
     private static final int PMD_PAGES = 1 << Bounds.MAX_ORDER;
 
     int processes = 1;
+
+    /** The size of the address space, in pages. */
     int addresses = 1;
+
+    /** The granules (the units that have a tag) in each page, up to the last that a call names. */
     int granules = 1;
+
+    /** The size of the program's shmem file, in pages; 0 if the program does not use the file. */
     int filePages;
 
     /** The pages that the calls map, summed over all calls. */
@@ -32,6 +38,7 @@ final class ProgramDemand {
     ProgramDemand(Program program) {
         order = FolioSizes.of(program.setup()).largestOrder();
         for (Call call : program.calls()) {
+            // Processes are numbered from 0. An argument that a call does not take has its default, which is 0 here.
             processes = Math.max(processes, 1 + Math.max(call.mm(), call.get(Arg.CHILD)));
             granules = Math.max(granules, call.get(Arg.GRANULE) + call.get(Arg.GRANULES));
             if (call.type().takes(Arg.VA)) {
@@ -53,8 +60,8 @@ final class ProgramDemand {
             }
         }
         if (order == Bounds.MAX_ORDER && collapsesAfterSwap(program)) {
-            // Pages that come back from swap get the highest frames, and other pages the lowest. The new THP needs
-            // a free, aligned block between the two.
+            // The model gives the highest frames to pages that come back from swap, and the lowest frames to other
+            // pages. The new THP needs a free, aligned block between the two.
             spareFolios++;
         }
         if (filePages > 0 && program.uses(Arg.GROW)) {
@@ -63,6 +70,7 @@ final class ProgramDemand {
         }
     }
 
+    /** Whether a call maps the file, or works on it directly by file offset. */
     private static boolean usesFile(Call call) {
         boolean namesOffsetOnly = call.type().takes(Arg.OFF) && !call.type().takes(Arg.VA);
         return call.is(Arg.MAP, "shared") || namesOffsetOnly;

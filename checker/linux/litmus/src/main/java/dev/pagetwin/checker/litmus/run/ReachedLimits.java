@@ -10,15 +10,18 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The limits that one run has met. A limit is a known difference between the model and Linux ({@link ModelLimit}). From
- * then on, {@link #valueOrUnknown} reports the facts that it affects as unknown.
+ * Tracks the limits that one run of a test on the model has met. A <em>limit</em> is a known difference between the
+ * model and Linux. {@link PlanLimit} is its name, and {@link ModelLimit} its description.
+ *
+ * <p>A test reports <em>facts</em>: named values such as {@code tag} or {@code dirty}. Once the run has met a limit,
+ * {@link #valueOrUnknown} reports the facts that the limit affects as unknown.
  */
 final class ReachedLimits {
     private static final Set<String> CONTENT_FACTS = Set.of("data", "tag");
 
     private final Set<PlanLimit> met = EnumSet.noneOf(PlanLimit.class);
 
-    /** The limits that had made folio sizes unknown when an {@code MADV_FREE} came. */
+    /** The limits that make folio sizes unknown, and that were met before an {@code MADV_FREE}. */
     private final Set<PlanLimit> metBeforeMadvFree = EnumSet.noneOf(PlanLimit.class);
 
     private final Map<ModelLimit, Set<String>> unknownFactsByLimit = new LinkedHashMap<>();
@@ -28,11 +31,12 @@ final class ReachedLimits {
     }
 
     /**
-     * MADV_FREE keeps or discards whole folios. So if their sizes are unknown, what a process reads afterwards is
-     * unknown too.
+     * Notes an {@code MADV_FREE}, which keeps or discards whole folios. If a limit has made their sizes unknown, the
+     * data and tags that a process reads afterwards are unknown too.
      */
     void afterMadvFree() {
         for (PlanLimit name : met) {
+            // The facts "head" and "tail" are the page flags that show where a folio begins and ends.
             boolean hidesFolioSizes = ModelLimit.of(name).facts().containsAll(Set.of("head", "tail"));
             if (hidesFolioSizes) {
                 metBeforeMadvFree.add(name);
@@ -44,14 +48,15 @@ final class ReachedLimits {
         return met;
     }
 
-    /** For each limit that shows in the run's outcome, the names of the facts that it has made unknown. */
+    /** For each limit that has made facts unknown in this run, the names of those facts. */
     Map<ModelLimit, Set<String>> unknownFactsByLimit() {
         return unknownFactsByLimit;
     }
 
     /**
-     * The value of a fact, or {@link RunOutcome#UNKNOWN} if a limit touches it. Any limit may change a cost or a
-     * counter.
+     * Returns {@code value}, or {@link RunOutcome#UNKNOWN} if a limit that was met affects the fact. In that case, also
+     * records the fact for {@link #unknownFactsByLimit()}. Every limit affects the costs and counters, such as the
+     * number of faults.
      *
      * @param isInSwap whether the fact is that of a page with a swap slot and no present PTE
      */
@@ -59,10 +64,10 @@ final class ReachedLimits {
         String reported = value;
         for (PlanLimit name : met) {
             ModelLimit limit = ModelLimit.of(name);
-            boolean touches = limit.facts().contains(fact) && (isInSwap || !limit.onlyInSwap());
+            boolean isListedByLimit = limit.facts().contains(fact) && (isInSwap || !limit.onlyInSwap());
             boolean mayBeDiscarded = metBeforeMadvFree.contains(name) && CONTENT_FACTS.contains(fact);
             boolean isCostOrCounter = CallMeasure.named(fact) != null;
-            if ((touches || mayBeDiscarded || isCostOrCounter) && !value.equals(RunOutcome.UNKNOWN)) {
+            if ((isListedByLimit || mayBeDiscarded || isCostOrCounter) && !value.equals(RunOutcome.UNKNOWN)) {
                 unknownFactsByLimit
                         .computeIfAbsent(limit, absent -> new LinkedHashSet<>())
                         .add(fact);

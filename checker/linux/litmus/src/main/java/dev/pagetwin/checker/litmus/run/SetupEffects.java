@@ -9,15 +9,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Watches the runs of a case for settings that have had no effect, such as a swap device that no page was written to.
- * The user is told about those, since the test has then not asked what it was meant to ask.
+ * Watches all runs of a test program for settings that have had no effect, such as a swap device that no page was
+ * written to. The user is told about such settings, because the test then does not exercise what its author intended.
  */
 final class SetupEffects {
     private final Program program;
+
+    /** Whether the test names a swap device explicitly. */
     private final boolean testChoosesSwapDevice;
+
     private boolean hasWrittenToSwap;
+
+    /** Whether a zero-filled page was swapped out, which needs no I/O. */
     private boolean hasSwappedZeroes;
+
     private boolean hasLargeFolio;
+
+    /** The number of runs in which an allocation was made to fail. */
     private int injectedRuns;
 
     SetupEffects(Program program, boolean testChoosesSwapDevice) {
@@ -43,7 +51,8 @@ final class SetupEffects {
     /**
      * A sentence for each setting that had no effect.
      *
-     * @param injectedCallIndex the index of the call with {@code fail-nth=*}, or a negative number
+     * @param injectedCallIndex the index of the call whose allocations are made to fail ({@code fail-nth=*}); negative
+     *     if there is no such call
      */
     List<String> notes(int injectedCallIndex) {
         Call setup = program.setup();

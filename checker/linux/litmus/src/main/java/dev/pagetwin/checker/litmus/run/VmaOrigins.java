@@ -18,10 +18,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Finds the places where Linux may have two adjacent anonymous VMAs, while the model sees one because their attributes
  * are equal. Such a place is a <em>hidden boundary</em>.
  *
- * <p>Linux merges two VMAs only if they share an {@code anon_vma} and their {@code vm_pgoff} is consecutive
- * ({@code can_vma_merge_after}). The model has neither, so this class tracks both for each page as its {@link Origin},
- * through mmap, mremap and fork. It may report a boundary where Linux has none, because Linux also merges a VMA that
- * has had no fault yet.
+ * <p>Linux merges two VMAs only if they share an {@code anon_vma} and their {@code vm_pgoff} is consecutive ({@code
+ * can_vma_merge_after}). The model has neither field. So this class tracks both for each page, through mmap, mremap and
+ * fork, and calls them the page's {@link Origin}. It may report a boundary where Linux has none, because Linux also
+ * merges a VMA that has had no fault yet.
+ *
+ * <p>In the model, a {@link Vma} holds only attributes, such as the protection, and each page has one. An {@code int}
+ * address is a virtual page number.
  */
 final class VmaOrigins {
     private record Address(MmId mm, int va) {}
@@ -30,8 +33,9 @@ final class VmaOrigins {
      * Two neighbouring pages with equal attributes are in one VMA if their origins are equal.
      *
      * @param anonVma a number that identifies the {@code anon_vma}
-     * @param shift how many pages mremap has moved the page
-     * @param isInherited whether fork has made the {@code anon_vma}, which a new VMA then cannot share
+     * @param shift how many pages mremap has moved the page. This stands for {@code vm_pgoff}, which mremap keeps: the
+     *     offsets of two neighbours are consecutive if their shifts are equal
+     * @param isInherited whether fork has made the {@code anon_vma}. A new VMA cannot share such an {@code anon_vma}
      */
     private record Origin(int anonVma, int shift, boolean isInherited) {}
 
@@ -40,9 +44,10 @@ final class VmaOrigins {
      */
     private final Map<Address, Origin> origins = new HashMap<>();
 
+    /** The number of the {@code anon_vma} that was created last. */
     private int lastAnonVma;
 
-    /** Follows a step that has succeeded. */
+    /** Updates the origins after an operation that has succeeded. */
     void afterStep(Op op, Machine before) throws UnsupportedByModel {
         if (op instanceof Mmap mmap) {
             map(mmap, before);
@@ -104,17 +109,20 @@ final class VmaOrigins {
     }
 
     /**
-     * Returns the origin of a neighbouring page if the new VMA shares it, or else null. For that, the two VMAs may
-     * differ only in their protection ({@code find_mergeable_anon_vma}).
+     * Returns the origin of a neighbouring page if the new VMA can share it, or else null. The neighbour's VMA may
+     * differ from the new one only in its protection ({@code find_mergeable_anon_vma}). It must not have been moved or
+     * inherited.
      */
     private @Nullable Origin originSharedWith(Mmap mmap, Machine m, int neighbour) {
         Vma vma = anonymousVmaAt(m, mmap.mm(), neighbour);
         Origin origin = origin(mmap.mm(), neighbour);
+        // Build the new VMA with the neighbour's protection, so that equals() compares only the other attributes.
         boolean isCompatible = vma != null && vma.equals(new Vma(vma.prot(), mmap.mte()));
         boolean isShareable = origin != null && origin.shift == 0 && !origin.isInherited;
         return isCompatible && isShareable ? origin : null;
     }
 
+    /** Gives the new range of an mremap the origin of the old range, shifted by the distance between them. */
     private void move(Mremap mremap, Machine before) throws UnsupportedByModel {
         int from = mremap.va().index();
         int oldLength = mremap.len();

@@ -8,8 +8,8 @@ import java.util.Locale;
  * Every argument that a {@link Call} of a test program can have, such as {@code len=4} or {@code prot=ro}.
  * {@link CallType} says which call takes which. Programs write the constants' names in lower case.
  *
- * <p>A value is a small integer, and the least value is the default. Each constant begins with its help text,
- * which is followed by one of:
+ * <p>A value is an integer, and the least value is the default. The first parameter of each constant is the help text
+ * that users see. It is followed by one of:
  *
  * <ul>
  *   <li>nothing, for a flag with the values {@code no} and {@code yes};
@@ -17,7 +17,9 @@ import java.util.Locale;
  *   <li>the least and the greatest value, for a number.
  * </ul>
  *
- * <p>The <em>test range</em> is the range of addresses that a program works on.
+ * <p>The <em>test range</em> is the range of addresses that a program works on. The program also has one file, a memfd
+ * by default. A <em>granule</em> is the 16 bytes that share one MTE tag. In a <em>race</em>, a second thread makes
+ * calls while the first thread is in a call.
  */
 public enum Arg {
     // The process, and the pages that a call works on.
@@ -45,6 +47,7 @@ public enum Arg {
     // Reads and writes.
     GRANULE("the first granule in each page", 0, Content.GRANULES - 1),
     GRANULES("the number of granules in each page", 1, Content.GRANULES),
+    /** The values from {@link Content#NOISE} on stand for pseudo-random bytes, which do not compress. */
     DATA("the byte that fills a granule; noise from " + Content.NOISE + " on", 0, Content.WRITABLE_BYTES - 1),
     TAG("the MTE tag", 0, Content.TAGS - 1),
     VARY("the value counts up by page, or also by granule", "no by-page by-granule"),
@@ -53,13 +56,14 @@ public enum Arg {
     // userfaultfd.
     MODE("the userfaultfd mode", "missing wp missing+wp minor"),
     /**
-     * The range may be registered for write protection already, and this registration ends that. Some kernels refuse.
+     * Allows a registration without write protection (WP) on a range that is already registered for WP. The
+     * registration then ends the WP mode. Some kernels refuse that.
      */
     ENDS_WP("the range may be in WP mode before"),
     WP("write-protects"),
     SCAN("uses PAGEMAP_SCAN in place of read()"),
 
-    // The calls guest.*, which a KVM guest makes. FLAW selects the invalid request of guest.refusal.
+    // The calls guest.*, which a KVM guest makes. The call guest.refusal makes an invalid request, selected by FLAW.
     LOG("the guest's memory slot logs dirty pages, and a write must show in that log"),
     CUT("the buffer ends before the tags of the last page"),
     FLAW(
@@ -75,9 +79,10 @@ public enum Arg {
     TCO("PSTATE.TCO is set"),
     PREFERRED("the CPU's mte_tcf_preferred", "unchanged async sync asymm"),
     /**
-     * The event between a thread's settings and its observation. In {@code switch} a thread with other settings runs,
-     * and in {@code preempt} it does so after an interrupt. In {@code move} the thread migrates to the CPU that has the
-     * {@link #PREFERRED} mode. With {@code ptrace} a tracer makes the settings, in place of prctl().
+     * What happens after a thread has chosen its MTE settings, and before the test looks at their effect. With {@code
+     * switch}, a thread with other settings runs in between. With {@code preempt}, that thread runs after an interrupt.
+     * With {@code move}, the tested thread migrates to the CPU that has the {@link #PREFERRED} mode. With {@code
+     * ptrace}, a tracer chooses the settings, in place of prctl().
      */
     ACROSS(
             "what comes between the settings and the observation",
@@ -88,17 +93,19 @@ public enum Arg {
     BY("the access, by default a load; the kernel's are write() and read()", "load store kernel-load kernel-store"),
     AMID("the kernel's access is in the middle of a buffer whose other tags match"),
     SIGSEGV("how the thread takes SIGSEGV; tag-bits is SA_EXPOSE_TAGBITS", "handled tag-bits blocked ignored"),
+    /** For the call {@code mte.pointer}: the system call that is given a pointer with a tag. */
     IN(
             "where the pointer goes, by default to mprotect()",
             "mprotect madvise mlock msync mincore munmap mremap mremap-to mmap brk uffd-range uffd-dst"
                     + " mmap-hint shmat shmdt"),
+    /** For the call {@code mte.refusal}: the invalid request that the kernel must refuse. */
     OF(
             "what is wrong, by default the unused arguments of prctl()",
             "set-arguments get-arguments disabled-abi peek-hole poke-hole peek-untagged poke-untagged"
                     + " peek-buffer poke-buffer peek-short poke-short kernel-buffer iovec read-only-iovec"
                     + " undumpable unknown-bit preference store-only"),
 
-    // Migration, inspection, and other calls that a process must not notice.
+    // Calls that must not change what a process reads, such as migration, inspection and hibernation.
     NODE("the NUMA node", 0, 1),
     VIA("the system call that migrates, by default move_pages()", "move_pages mbind migrate_pages"),
     MOVE("the pages that may move: MPOL_MF_MOVE_ALL or MPOL_MF_MOVE", "all exclusive"),
@@ -111,10 +118,12 @@ public enum Arg {
             "ksm-zero-pages ksm-per-node ksm-sharing thp-zero-page thp-defrag"
                     + " thp-max-ptes-none fault-around ksm-smart-scan zswap-shrinker proactive-compaction"
                     + " hugetlb-pool"),
+    /** The default, {@code pages}, reports the first, the middle and the last page of the call's range. */
     VIEW(
             "what is reported: three pages, the process's VMAs, the system's counters, the file's holes, each page,"
                     + " or the THP counters of every size",
             "pages process system file each thp"),
+    /** Lets the call {@code observe} report on a given page frame if the address maps no frame. */
     PFN("if not 0, the frame that is reported for a page without one", 0, 999_999_999),
     WAIT("microseconds to sleep, or for which reclaim may try longer", 0, 1_000_000),
     COUNT("the number of children", 1, 200),
@@ -122,19 +131,21 @@ public enum Arg {
 
     // The first line of a program, "setup", which holds its settings. A few calls change these later.
     PAGES("the size of the test range and of the program's file", 1, 8192),
+    /** Places the test range across the end of a page table, with this many pages before that boundary. */
     BELOW("the pages of the range below a page table boundary", 0, 8191),
     HUGETLB("if not 0, each page is a hugetlb page of this order", 0, 13),
     /** The range starts at address 0, where arithmetic on addresses wraps. It has at most 32 base pages. */
     LOW("the test range starts at address 0"),
     TAGGED("system calls get tagged pointers"),
-    /** On {@code large-blocks} a block has 64 KB, which gives the page cache a minimum folio order. */
+    /** With {@code large-blocks}, a file system block has 64 KB, which gives the page cache a minimum folio order. */
     FILE("the file is a memfd, or on ext4; text is mapped executable", "memfd disk text large-blocks"),
     /** If not 0, the memfd's pages under test straddle the file offset 2^origin bytes. */
     ORIGIN("the file's pages lie around byte 2 to the power of this", 0, 62),
     SEALED("the memfd has F_SEAL_SHRINK"),
     /**
-     * The swap device: synchronous (zram, brd), asynchronous (loop), one that soon is full, a file, a zram that reuses
-     * its only slot, or one with a backing device.
+     * The swap device. {@code zram} and {@code brd} are synchronous, and {@code loop} is asynchronous. {@code tiny} is
+     * soon full. {@code file} is a swap file. {@code one-slot} is a zram that reuses its only slot, and {@code
+     * zram-backed} is a zram with a backing device.
      */
     SWAP("the swap device; tiny (loop) and one-slot (zram) fill up", "zram brd loop tiny file one-slot zram-backed"),
     ORDER("the folio order", 0, 13),
@@ -146,7 +157,8 @@ public enum Arg {
     SLOW_IO("asynchronous I/O advances only while the program waits"),
     /**
      * pagetwin's model of Linux has neither I/O that outlasts a call nor LRU batches. This setting makes a kernel
-     * finish both before each call, so that it can be compared with the model.
+     * finish both before each call, so that it can be compared with the model. With {@code checked}, pagetwin also
+     * checks that the pages which the call {@code observe} reports were reclaimed and mlocked correctly.
      */
     SETTLED(
             "I/O ends and the LRU batches are drained before each call; if checked, each observe is held to the rules on"
@@ -160,22 +172,26 @@ public enum Arg {
     /** The guest's memory size, which is decided at boot. */
     RAM("the guest has room to hibernate, or for gigantic hugetlb pages", "usual large gigantic"),
     /**
-     * The program may make calls and races whose result no {@link Rule} predicts. What it reads is only compared with
-     * the unpatched kernel (the base). The kernel must not crash, stall or leak.
+     * The program may make calls and races whose result pagetwin cannot predict. What the program reads is only
+     * compared with what it reads on the base, which is the kernel without the patch under test. The kernel still must
+     * not crash, stall or leak.
      */
     UNCHECKED("reads are judged only against the base; crashes and leaks count"),
     HANDLER("what a thread does about userfaults, in place of SIGBUS", "none fill unregister register"),
     TRACKING("userfaultfd has UFFD_FEATURE_WP_UNPOPULATED, or WP_ASYNC", "plain unpopulated async"),
     POOL("the hugetlb pool is too small, or has only surplus pages", "ample tight surplus"),
 
-    // The arguments that every call takes: see COMMON. In a race, a second thread makes calls during this call.
+    // The arguments that every call takes: see COMMON.
     /**
      * The call's n-th allocation fails. If the call then fails, it is repeated without injection, and must complete.
      */
     FAIL_NTH("the n-th allocation in the call fails", 0, 1000),
     /** The call must return this error, and change nothing. See {@link Errors}. */
     ERROR("the call must fail with this error", "none EPERM ENOMEM EACCES EFAULT EINVAL"),
-    /** For calls with {@link CallType#passesAddress}. The result is only compared with the unpatched kernel's. */
+    /**
+     * Only for calls that pass an address to the kernel ({@link CallType#passesAddress}). The result is not predicted,
+     * but compared with the result on the kernel without the patch.
+     */
     VA_TAG("the tag on the address of page va=; needs unchecked=yes", 0, Content.TAGS - 1),
     TO_TAG("the tag on the address of page to=; needs unchecked=yes", 0, Content.TAGS - 1),
     RACE("this many following calls run in a second thread", 0, 4),

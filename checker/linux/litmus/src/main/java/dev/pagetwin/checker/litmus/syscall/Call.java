@@ -11,11 +11,13 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One system call or memory access with its arguments, such as {@code munmap mm=A va=2 len=4}. Immutable.
+ * One system call or memory access of a test program, with its arguments, such as {@code munmap mm=A va=2 len=4}.
+ * Immutable.
  *
  * <p>Each {@link Arg} has an integer value, and its least value is its default. Some values also have names, such as
- * {@code ro} for {@code prot}. {@code mm} is the calling process, {@code va} is the number of the first page, and
- * {@code len} is the number of pages. A <em>granule</em> is the part of a page that has one MTE tag.
+ * {@code ro} for {@code prot}. {@code mm} is the calling process. {@code va} is the number of the first page, counted
+ * from the start of the memory that the program works on. {@code len} is the number of pages. A <em>granule</em> is the
+ * part of a page that has one MTE tag.
  */
 public final class Call {
     private static final int[] DEFAULTS =
@@ -52,12 +54,15 @@ public final class Call {
         Set<String> namesNotYetGiven = new LinkedHashSet<>(names);
         Call call = of(type);
         for (String word : List.of(words).subList(1, words.length)) {
-            String[] pair = word.split("=", 2);
-            if (pair.length < 2 || !namesNotYetGiven.remove(pair[0])) {
+            String[] nameAndValue = word.split("=", 2);
+            boolean isExpected = nameAndValue.length == 2 && namesNotYetGiven.contains(nameAndValue[0]);
+            if (!isExpected) {
                 throw new IllegalArgumentException(
                         "found " + word + ", expected one of " + String.join("=, ", namesNotYetGiven) + "=");
             }
-            call = call.with(type.args().get(names.indexOf(pair[0])), pair[1]);
+            namesNotYetGiven.remove(nameAndValue[0]);
+            Arg arg = type.args().get(names.indexOf(nameAndValue[0]));
+            call = call.with(arg, nameAndValue[1]);
         }
         return call;
     }
@@ -118,7 +123,7 @@ public final class Call {
         return has(Arg.VA_TAG) || has(Arg.TO_TAG);
     }
 
-    /** The rule that specifies this call. A call that is expected to fail has the common rule for errors. */
+    /** The rule that says what the kernel must do for this call. All calls that are expected to fail share one rule. */
     Rule rule() {
         return has(Arg.ERROR) ? Errors.RULE : type.rule();
     }
@@ -135,7 +140,10 @@ public final class Call {
         return get(Arg.LEN);
     }
 
-    /** The first page that the call names, by address or by file offset. An access has only one of the two. */
+    /**
+     * The first page that the call names, by address or by file offset. A read or write has only one of the two
+     * arguments. The other is 0, so the sum is the one that it has.
+     */
     public int firstPage() {
         return va() + get(Arg.OFF);
     }
@@ -153,7 +161,7 @@ public final class Call {
             value += pageIndex;
         }
         if (is(Arg.VARY, "by-granule")) {
-            // There are 16 tags. Adding granule / 16 keeps the tags of a page from repeating every 16 granules.
+            // There are only 16 tags. Without "granule / 16", granules 0, 16, 32 and so on would all get the same tag.
             value += granule + granule / Content.TAGS;
         }
         return value % (writesTags ? Content.TAGS : Content.WRITABLE_BYTES);
@@ -165,8 +173,8 @@ public final class Call {
     }
 
     /**
-     * How many pages the test range and the file must have. For {@code reclaim}, {@code len=} is an amount of memory
-     * and not a range, so it does not count.
+     * How many pages the program's memory and its file must have for this call. For {@code reclaim}, {@code len=} is an
+     * amount of memory and not a range, so it does not count.
      */
     public int pagesNeeded() {
         if (type == CallType.RECLAIM) {
