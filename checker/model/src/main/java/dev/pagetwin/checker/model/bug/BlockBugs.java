@@ -14,13 +14,16 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Bugs in the selection and reference counting of tag storage blocks. A block is memory that holds the tags of several
- * pages, and may hold data while none of those pages is tagged. A page <i>reserves</i> its block before it uses tags.
- * The {@link RfcBlockRange} classes compute the blocks of a folio as the posted RFC patches did.
+ * Deliberate bugs, which the checker must find, in the selection and reference counting of tag storage blocks.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
- * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
- * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
+ * <p>A <i>block</i> is memory that holds the tags of several pages. While none of those pages is tagged, the block may
+ * hold data instead. So a page must <i>reserve</i> its block before it uses tags. {@code take} and {@code release}
+ * raise and lower the block's count of such pages, its {@code users}. A <i>region</i> is a range of pages together with
+ * their blocks. The {@link RfcBlockRange} classes compute the blocks of a folio as the posted RFC patches did.
+ *
+ * <p>The arguments of {@code tagStorageBug} are the bug's id, the name of the small machine on which a search finds it,
+ * and the property that it violates. {@code AGREEMENT} means any difference from the specification. The faulty code
+ * follows, mostly as a subclass that replaces one part of the implementation's kernel {@code k}. See
  * {@link BugBuilder}.
  */
 final class BlockBugs {
@@ -30,43 +33,45 @@ final class BlockBugs {
             // Two tag storage blocks are reserved where one is enough.
             tagStorageBug("tagstorage-v2-blocks", "tiny-storage-large", "TagBlockCountMatchesUsers")
                     .withOrigin("review of \"[PATCH RFC v2 16/27] arm64: mte: Manage tag storage on page allocation\"")
-                    .inDesign(range(RfcBlockRange.V2::new)),
+                    .inDesign(withBlockRange(RfcBlockRange.V2::new)),
             // The last folio of a region reserves memory beyond the tag storage.
             tagStorageBug("tagstorage-v2-past-the-end", "tiny-storage-end", AGREEMENT)
                     .withOrigin("derived from RFC v2 of " + PatchSubjects.TAG_STORAGE)
-                    .inDesign(range(RfcBlockRange.V2::new).with(PageAlloc.class, k -> new PageAlloc(k) {
+                    .inDesign(withBlockRange(RfcBlockRange.V2::new).with(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
                         public boolean unavailableForData(@PfnNo int frame) {
+                            // A frame beyond the tag storage is unavailable too, once it is reserved as a block.
                             return super.unavailableForData(frame) || k.storage.users(frame) > 0;
                         }
                     })),
             // One tag storage block is reserved where two are needed.
             tagStorageBug("tagstorage-v3-blocks", "tiny-storage-order", "TagBlockCountMatchesUsers")
                     .withOrigin("derived from RFC v3 of " + PatchSubjects.TAG_STORAGE)
-                    .inDesign(range(RfcBlockRange.V3::new)),
+                    .inDesign(withBlockRange(RfcBlockRange.V3::new)),
             // The tags of one page overwrite the data of another.
             tagStorageBug("tagstorage-v3-corrupts-data", "tiny-storage-beside", "ProgramReadsItsData")
                     .withOrigin("derived from RFC v3 of " + PatchSubjects.TAG_STORAGE)
-                    .inDesign(range(RfcBlockRange.V3::new)),
+                    .inDesign(withBlockRange(RfcBlockRange.V3::new)),
             // A folio spans two three-page tag storage blocks, but only one is reserved.
             tagStorageBug("tagstorage-v3-fixed-blocks", "tiny-storage-odd", "TagBlockCountMatchesUsers")
                     .withOrigin("synthetic: a partial fix for RFC v3 of " + PatchSubjects.TAG_STORAGE)
-                    .inDesign(range(RfcBlockRange.Reply::new)),
+                    // Reply is the fix that the patches' author proposed in a reply to a review.
+                    .inDesign(withBlockRange(RfcBlockRange.Reply::new)),
             // A misaligned region makes a folio span two tag storage blocks.
             tagStorageBug("tagstorage-region-start", "tiny-storage-start", "TagBlockCountMatchesUsers")
                     .withOrigin("derived from " + PatchSubjects.TAG_STORAGE)
-                    .inDesign(range(RfcBlockRange.V2::new)),
+                    .inDesign(withBlockRange(RfcBlockRange.V2::new)),
             // A tag storage block counts reservations instead of pages.
             tagStorageBug("tagstorage-counts-reservations", "tiny-storage-large", "TagBlockCountMatchesUsers")
                     .withOrigin("a prototype that preceded " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        protected void take(@PfnNo int block, int more) {
-                            super.take(block, 1);
+                        protected void take(@PfnNo int block, int addedUsers) {
+                            super.take(block, /* addedUsers= */ 1);
                         }
 
                         @Override
-                        protected void release(@PfnNo int block, int less) {
+                        protected void release(@PfnNo int block, int removedUsers) {
                             super.release(block, Math.min(users(block), 1));
                         }
                     }),
@@ -74,17 +79,18 @@ final class BlockBugs {
             tagStorageBug("tagstorage-last-page-keeps-block", "tag-storage+migration", "TagBlockCountMatchesUsers")
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        protected void release(@PfnNo int block, int less) {
-                            super.release(block, Math.min(less, users(block) - 1));
+                        protected void release(@PfnNo int block, int removedUsers) {
+                            // Always leave at least one user.
+                            super.release(block, Math.min(removedUsers, users(block) - 1));
                         }
                     }),
             // A tag storage block does not count its second page.
             tagStorageBug("tagstorage-second-page-not-counted", "tiny-storage-protect", "TagBlockCountMatchesUsers")
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        protected void take(@PfnNo int block, int more) {
+                        protected void take(@PfnNo int block, int addedUsers) {
                             if (users(block) == 0) {
-                                super.take(block, more);
+                                super.take(block, addedUsers);
                             }
                         }
                     }),
@@ -94,20 +100,20 @@ final class BlockBugs {
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void setReserved(@PfnNo int head, int pages) {
-                            super.setReserved(head, 1);
+                            super.setReserved(head, /* pages= */ 1);
                         }
                     }),
             // Freeing one page of a split folio releases the tag storage of both.
             tagStorageBug("tagstorage-split-frees-first", "tiny-storage-split", "TagBlockCountMatchesUsers")
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        protected void release(@PfnNo int block, int less) {
+                        protected void release(@PfnNo int block, int removedUsers) {
                             super.release(block, users(block));
                         }
                     }));
 
-    /** Overrides the computation of the tag storage blocks that a page range needs. */
-    private static Reference range(Function<TagRegion, BlockRange> range) {
+    /** The implementation, with another computation of the tag storage blocks that a range of pages needs. */
+    private static Reference withBlockRange(Function<TagRegion, BlockRange> range) {
         return Reference.MTE.with(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames, range));
     }
 }

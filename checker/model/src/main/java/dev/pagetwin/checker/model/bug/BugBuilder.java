@@ -11,21 +11,33 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The builder with which the classes of this package declare their {@link SeededBug}s. An entry reads like this:
+ * Builds a {@link SeededBug}: a deliberate bug in the implementation, which the checker must find. The classes of this
+ * package declare their bugs like this:
  *
  * <pre>{@code
  * mteBug("vma", "zap-forgets-mapcount", "tiny-swap", "MapcountMatchesMappings")
  *         .replacing(Zap.class, k -> new Zap(k) { ... })
  * }</pre>
  *
- * <p>The factory takes the chapter of the specification, the bug's id, the preset in which a search finds it, and the
- * property that it violates. The last call then supplies the faulty code, here a subclass that replaces the reference's
- * {@code Zap}. The record's components are those of {@link SeededBug}.
+ * <p>The four strings are the bug's chapter, id, preset and property. The last call supplies the faulty code. Here that
+ * is a subclass that replaces the {@code Zap} of the <em>reference</em>, the correct implementation. {@code k} is the
+ * reference's kernel.
+ *
+ * @param id the name of the bug and of its counterexample file
+ * @param category the subdirectory of {@code counterexamples} that holds the file
+ * @param preset names the size of the machine, and the operations, with which a search finds the bug
+ * @param compare how strictly the implementation is compared with the specification after each step
+ * @param property the property that the bug must violate
+ * @param origin the commit or patch that had the bug, or "synthetic" if we invented it
  */
 record BugBuilder(String id, String category, String preset, Compare compare, String property, String origin) {
     private static final String SYNTHETIC = "synthetic";
 
-    /** An MTE bug detected by comparing states. It is filed under a chapter of the specification. */
+    /**
+     * An MTE bug that is detected by comparing states.
+     *
+     * @param chapter the part of the specification that the bug belongs to, such as "swap" or "fork"
+     */
     static BugBuilder mteBug(String chapter, String id, String preset, String property) {
         return new BugBuilder(id, "mte/" + chapter, preset, Compare.STATE, property, SYNTHETIC);
     }
@@ -35,7 +47,7 @@ record BugBuilder(String id, String category, String preset, Compare compare, St
         return new BugBuilder(id, "mte/" + chapter, preset, Compare.RESULTS, property, SYNTHETIC);
     }
 
-    /** A dynamic tag storage bug. */
+    /** A bug in the code that lends the RAM reserved for tags to programs (dynamic tag storage). */
     static BugBuilder tagStorageBug(String id, String preset, String property) {
         return new BugBuilder(id, "tagstorage", preset, Compare.STATE, property, SYNTHETIC);
     }
@@ -50,22 +62,25 @@ record BugBuilder(String id, String category, String preset, Compare compare, St
         return new BugBuilder(id, "adi", preset, Compare.STATE, property, SYNTHETIC);
     }
 
-    /** Gives the origin of a bug that is not merely synthetic. */
+    /** Sets the commit, patch or review that the bug comes from. */
     BugBuilder withOrigin(String source) {
         return new BugBuilder(id, category, preset, compare, property, source);
     }
 
-    /** Compares only what a design must promise, so that the run goes past harmless differences to the real damage. */
+    /**
+     * Checks only what every design must guarantee, such as that no tag is lost. The run then does not stop at the
+     * first harmless difference from the specification, and reaches the real damage.
+     */
     BugBuilder detectedByRefinement() {
         return new BugBuilder(id, category, preset, Compare.REFINEMENT, property, origin);
     }
 
-    /** Ends the run in the first state that fails the progress check. */
+    /** Like {@link #detectedByRefinement}, and also checks in each state that calls can finish and no memory leaks. */
     BugBuilder detectedByProgressCheck() {
         return new BugBuilder(id, category, preset, Compare.PROGRESS, property, origin);
     }
 
-    /** The bug is in this design. */
+    /** Builds the bug from a whole design, a variant of the implementation, that contains it. */
     SeededBug inDesign(Design design) {
         return new SeededBug(id, category, preset, compare, property, origin, design);
     }

@@ -8,14 +8,19 @@ import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
 
 /**
- * Bugs in the young and dirty bits of contpte blocks. A contpte block is a run of PTEs with arm64's contiguous bit. One
- * conceivable bug is left out: when a block is cleared, only its first PTE reports the bits. That has no effect, since
- * the folio ends up in the same state.
+ * Deliberate bugs, which the checker must find, in the young and dirty bits of contpte blocks.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
- * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
- * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
- * {@link BugBuilder}.
+ * <p>A contpte block is an aligned run of PTEs with arm64's contiguous bit, PTE_CONT. To <i>unfold</i> the block is to
+ * clear that bit. Hardware may set young (the access flag) or dirty in any PTE of the block, so the kernel must gather
+ * these bits from all of them. A <i>word</i> is one raw PTE, without the gathered bits.
+ *
+ * <p>The arguments of {@code contpteBug} are the bug's id, the name of the small machine on which a search finds it,
+ * and the property that it violates. {@code AGREEMENT} means any difference from the specification. The faulty code
+ * follows, as a subclass that replaces the page tables of the implementation's kernel {@code k}. See {@link
+ * BugBuilder}.
+ *
+ * <p>One conceivable bug is left out: clearing a block could report the gathered bits for its first PTE only. That
+ * would do no harm, since the folio ends up in the same state.
  */
 final class ContpteAgeBugs {
     private ContpteAgeBugs() {}
@@ -47,6 +52,7 @@ final class ContpteAgeBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected int end(int va, int count) {
+                            // The end of the batch should be va + count.
                             return va + 1;
                         }
                     }),
@@ -55,6 +61,7 @@ final class ContpteAgeBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long clearBlock(int mm, int first, long pte) {
+                            // The result should be pte plus the young and dirty bits of the block. Add only dirty.
                             long withFlagsOfBlock = super.clearBlock(mm, first, pte);
                             return PteCodec.withFlagsOf(pte, PteCodec.mkOld(withFlagsOfBlock));
                         }
@@ -84,13 +91,14 @@ final class ContpteAgeBugs {
                         @Override
                         protected void clearFlushYoung(int mm, int va) {
                             if (PteCodec.isCont(word(mm, va))) {
+                                // The TLB flush that should follow is missing.
                                 clearYoungOfBlock(mm, va);
                             } else {
                                 super.clearFlushYoung(mm, va);
                             }
                         }
                     }),
-            // Ageing clears PTE_CONT in one PTE of a contpte block.
+            // Aging clears PTE_CONT in one PTE of a contpte block.
             contpteBug("reference-unfolds-one", "contpte+aging", "BreakBeforeMake")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -103,6 +111,7 @@ final class ContpteAgeBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         public long getAndClearAll(int mm, int va, int count) {
+                            // This misses a dirty bit that a racing store sets during the clear.
                             long pte = PteCodec.withoutCont(get(mm, va));
                             super.getAndClearAll(mm, va, count);
                             return pte;

@@ -9,14 +9,16 @@ import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
 
 /**
- * Bugs in folding and unfolding contpte blocks; see also {@link ContpteAgeBugs} and {@link ContpteRaceBugs}. A contpte
- * block is a run of PTEs with arm64's contiguous bit, PTE_CONT. Folding sets that bit, and unfolding clears it. Bugs in
- * kernel page tables, in hugetlb and in redundant fold attempts are left out, because the model cannot detect them.
+ * Deliberate bugs, which the checker must find, in folding and unfolding contpte blocks. A contpte block is an aligned
+ * run of PTEs with arm64's contiguous bit, PTE_CONT. Folding sets that bit, and unfolding clears it.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
- * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
- * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
- * {@link BugBuilder}.
+ * <p>The arguments of {@code contpteBug} are the bug's id, the name of the small machine on which a search finds it,
+ * and the property that it violates. {@code AGREEMENT} means any difference from the specification. The faulty code
+ * follows, mostly as a subclass that replaces the page tables of the implementation's kernel {@code k}. An override
+ * that is empty skips an action, and one that returns true skips a check. See {@link BugBuilder}.
+ *
+ * <p>{@link ContpteAgeBugs} and {@link ContpteRaceBugs} have more bugs. Bugs in kernel page tables, in hugetlb and in
+ * redundant fold attempts are left out, because the model cannot detect them.
  */
 final class ContpteBugs {
     private ContpteBugs() {}
@@ -27,6 +29,7 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isLastFrame(long pte) {
+                            // This should check that the PTE maps the last frame of an aligned group.
                             return true;
                         }
                     }),
@@ -43,6 +46,7 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isUniform(int mm, int va, long pte) {
+                            // This should check that all PTEs of the block have the same attributes.
                             return true;
                         }
                     }),
@@ -60,6 +64,7 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isFoldable(long pte) {
+                            // The PTE should also be valid for hardware, which a PROT_NONE PTE is not.
                             return PteCodec.isPresent(pte);
                         }
                     }),
@@ -68,6 +73,7 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long clearBlock(int mm, int first, long pte) {
+                            // The result should be pte plus the young and dirty bits of the block. Add only young.
                             long withFlagsOfBlock = super.clearBlock(mm, first, pte);
                             return PteCodec.withFlagsOf(pte, PteCodec.clean(withFlagsOfBlock));
                         }
@@ -85,7 +91,8 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushBlock(int mm, int first) {
-                            flushed(mm, first, block(), /* devices= */ false);
+                            // Flush all PTEs of the block, but only in the TLBs of CPUs.
+                            flushed(mm, first, /* count= */ block(), /* devices= */ false);
                         }
                     }),
             // A contpte unfold zeroes the tags of its pages.
@@ -110,6 +117,7 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long stripped(long pte) {
+                            // This should strip PTE_CONT from a PTE that is about to be written.
                             return pte;
                         }
                     }),
@@ -131,6 +139,7 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldEnds(int mm, int va, int count) {
+                            // block() is the number of PTEs in a block.
                             if (count < block()) {
                                 super.unfoldEnds(mm, va, count);
                             }
@@ -141,6 +150,7 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long wrprotected(long word) {
+                            // softwareOnly drops the hardware's dirty state from the raw PTE.
                             return super.wrprotected(PteCodec.softwareOnly(word));
                         }
                     }),
@@ -155,6 +165,7 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long stripped(long pte) {
+                            // softwareOnly drops the hardware's dirty state, which means that it sets PTE_RDONLY.
                             return super.stripped(PteCodec.isPresent(pte) ? PteCodec.softwareOnly(pte) : pte);
                         }
                     }),

@@ -7,13 +7,19 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Every type of call that a test program can make. {@code pagetwin linux list calls} says what each means.
+ * Every type of call, a system call or a memory access, that a test program can make. {@code pagetwin linux list calls}
+ * says what each means.
  *
- * <p>Each constant has the call's name and the names of its arguments ({@link Arg}), the {@link Rule} that specifies
- * its behaviour, and {@link CallFlag}s that say what it reports and how it behaves in races. A call with
- * {@link Rule#INVISIBLE} may return anything, and must leave all data, tags and VMAs unchanged. For example,
- * {@code LOAD("load va granule", Reads.LOAD, CallFlag.READS_DATA)} is written as {@code load va=2 granule=1} in a
- * program, is judged by the rule {@code Reads.LOAD}, and reports the data that it has read.
+ * <p>For example, {@code LOAD("load va granule", Reads.LOAD, CallFlag.READS_DATA)} says three things:
+ *
+ * <ul>
+ *   <li>The call's name is {@code load}, and its {@link Arg}s are {@code va} and {@code granule}. So a program may
+ *       write {@code load va=2 granule=1}.
+ *   <li>The {@link Rule} {@code Reads.LOAD} specifies what the call must do.
+ *   <li>The call reports the data that it has read. Other {@link CallFlag}s say how a call behaves in races:
+ *       {@code TEARS} copies a granule in pieces, {@code HOLDS_PAGE} keeps a reference to a page and uses it later, and
+ *       {@code FILLS} fills empty pages and may stop at any page.
+ * </ul>
  */
 public enum CallType {
     /** The settings with which a program starts. It is written like a call, but is not one of the program's calls. */
@@ -116,7 +122,7 @@ public enum CallType {
     FILE_SEAL("file.seal", Rule.UNDEFINED),
     REMAP_FILE_PAGES("remap-file-pages va len off", Rule.UNDEFINED),
 
-    // No process may notice any of the following, whatever they return.
+    // These calls are invisible to a process: they may return anything, and must change no data, tag or VMA.
     PAGEOUT("madvise.pageout va len", Rule.INVISIBLE),
     PROCESS_MADVISE("process-madvise va len", Rule.INVISIBLE),
     COLD("madvise.cold va len", Rule.INVISIBLE),
@@ -162,7 +168,7 @@ public enum CallType {
     private final List<Arg> argsInOrder;
     private final Set<CallFlag> flags;
 
-    /** @param syntax the name, and the arguments other than {@link Arg#COMMON} */
+    /** @param syntax the call's name and its arguments, without those that every call takes ({@link Arg#COMMON}) */
     CallType(String syntax, Rule rule, CallFlag... flags) {
         String[] words = syntax.split(" ");
         this.text = words[0];
@@ -208,7 +214,7 @@ public enum CallType {
         return rule.isInvisible();
     }
 
-    /** Whether the specification lets the call return an error wherever it is made. */
+    /** Whether the specification allows this call to return an error in every state. */
     public boolean mayReturnError() {
         return isInvisibleToProcess() || rule.acceptsAnyResult() || has(CallFlag.FILLS);
     }
@@ -219,6 +225,8 @@ public enum CallType {
      */
     public boolean isMemoryAccess() {
         boolean touchesMemory = this == READ || this == COREDUMP || isByKvmGuest() || takes(Arg.GRANULE);
+        // Calls such as punch take a granule too. But they have a fixed effect, whereas the effect of an access depends
+        // on whether it faults and on what it reads.
         return touchesMemory && rule.hasNoFixedEffect();
     }
 

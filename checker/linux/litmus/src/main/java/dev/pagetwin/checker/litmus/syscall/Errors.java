@@ -7,12 +7,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Specifies the errors that the man pages document, such as EINVAL for {@code MADV_DONTNEED} on a locked VMA.
  *
- * <p>A program marks a call that must fail with {@code error=}. Only calls that are refused at their first page are
- * covered, and those must change nothing. A call that is refused at a later page is undefined, since the kernel chooses
- * how far it gets.
+ * <p>A test program marks a call that must fail with an argument such as {@code error=EINVAL}. This class covers only
+ * calls that the kernel refuses at their first page. Such a call must change nothing. If the kernel refuses a call at a
+ * later page, it may have changed some pages already, so the specification predicts nothing about that call.
  */
 public final class Errors {
-    /** The rule of a call with {@link Arg#ERROR}. */
+    /**
+     * The rule of a call with {@code error=}. The rule applies if the call names the documented error, and no
+     * allocation failure is injected. The call must then return that error.
+     */
     static final Rule RULE = Rule.checkingObservation(
                     (memory, call) -> call.valueText(Arg.ERROR).equals(documentedError(memory, call)),
                     (memory, call, seen) ->
@@ -21,7 +24,7 @@ public final class Errors {
 
     private Errors() {}
 
-    /** The same call with the error that it must return in this state, or with none if none is documented. */
+    /** Returns the call with {@code error=} set to its documented error in this state, or to {@code none}. */
     public static Call withDocumentedError(Memory memory, Call call) {
         String error = ExecutorLimits.hasValidArguments(memory, call) ? documentedError(memory, call) : null;
         return call.with(Arg.ERROR, error == null ? "none" : error);
@@ -48,13 +51,15 @@ public final class Errors {
     }
 
     /**
-     * Whether an mmap asks for {@code PROT_MTE} on a disk file. Only an mmap into a hole counts, since a refused
-     * {@code MAP_FIXED} may have unmapped what was there.
+     * Whether an mmap asks for {@code PROT_MTE} on a disk file, and its refusal is sure to change nothing. The range
+     * must be unmapped for that, since a refused {@code MAP_FIXED} may still unmap what was there.
      */
     private static boolean mapsDiskFileWithMte(Memory memory, Call call) {
         return call.has(Arg.MTE)
                 && memory.mapsDiskFile(Mappings.vma(call))
+                // The specification can predict an mmap with these arguments.
                 && Mappings.MMAP.limit().test(memory, call)
+                // With wide=yes the mapping would go on for 4 GiB, beyond the range that the next line checks.
                 && !call.has(Arg.WIDE)
                 && memory.allVmasMatch(call.range(), vma -> !vma.mapped());
     }

@@ -9,27 +9,34 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The restrictions on which settings of a test program go together, and on the arguments of all calls. They come
- * from the executor, the program that makes a test's calls on a real kernel, and are no rules of Linux.
+ * Checks that the executor can run a test program's settings, and the arguments of its calls. The executor is the
+ * program that makes the calls on a real kernel. These restrictions are its own, and do not come from Linux.
+ *
+ * <p>The settings are the arguments of the program's first line, {@code setup}. Normally a program may make a call only
+ * if the call is <em>defined</em>, which means that the specification predicts what it does. The setting
+ * {@code unchecked=yes} allows most undefined calls too.
  *
  * <p>{@link RaceLimits} has the restrictions on races, and {@link Rule#limit} those on a single type of call.
  */
 public final class ExecutorLimits {
-    /** The most pages of a test range at address 0. With 64K pages, more would reach the executor's own code. */
+    /**
+     * With {@code low=yes}, the pages under test start at address 0, and there may be at most this many. More pages of
+     * 64K would reach the executor's own code.
+     */
     private static final int MAX_LOW_PAGES = 32;
 
-    /** The least value of {@code origin=}, which is the base-2 logarithm of a file offset. */
+    /** The least value of {@code origin=}. With {@code origin=N}, the file's pages under test lie around byte 2^N. */
     private static final int MIN_ORIGIN = 31;
 
     /**
-     * Even with {@code unchecked=yes}, a program makes these calls only where the specification defines them.
-     * The same holds for {@link RaceLimits#NEVER_RACED_OR_KILLED}.
+     * Calls that must be defined even with {@code unchecked=yes}. The calls in
+     * {@link RaceLimits#NEVER_RACED_OR_KILLED} must be defined too.
      */
     private static final Set<CallType> ONLY_WHERE_DEFINED = EnumSet.of(SETUP, DMA, FORK, SPLIT);
 
     private ExecutorLimits() {}
 
-    /** Whether the settings of a setup go together. If they do not, no call is defined. */
+    /** Whether the settings go together. If they do not, the program can make no call. */
     public static boolean isConsistentSetup(Call setup) {
         return describeSetupConflict(setup) == null;
     }
@@ -52,6 +59,7 @@ public final class ExecutorLimits {
         if (setup.has(Arg.LOW) && setup.get(Arg.PAGES) > MAX_LOW_PAGES) {
             return "low=yes has room for " + MAX_LOW_PAGES + " pages, and the test has " + setup.get(Arg.PAGES);
         }
+        // The program's file is a memfd, unless file= chooses a file on disk.
         List<Arg> needingMemfd = List.of(Arg.HUGETLB, Arg.ORIGIN, Arg.SEALED);
         String clashWithFile = firstClash(setup, Arg.FILE, needingMemfd);
         return clashWithFile != null ? clashWithFile : firstClash(setup, Arg.LOW, List.of(Arg.BELOW, Arg.HUGETLB));
@@ -74,7 +82,7 @@ public final class ExecutorLimits {
         return arg.text() + "=" + setup.valueText(arg);
     }
 
-    /** Whether the caller exists, and the arguments are within their bounds. */
+    /** Whether the calling process exists, and the arguments are within their bounds. */
     static boolean hasValidArguments(Memory memory, Call call) {
         for (Arg arg : call.type().args()) {
             if (call.get(arg) < arg.min() || call.get(arg) > arg.max()) {
@@ -85,6 +93,7 @@ public final class ExecutorLimits {
         if (call.tagsAddress() && !(memory.isUnchecked() && call.type().passesAddress())) {
             return false;
         }
+        // to-tag= puts a tag on the destination address, to=, so the call must have a destination.
         if (call.has(Arg.TO_TAG) && !call.type().takes(Arg.TO)) {
             return false;
         }

@@ -16,33 +16,40 @@ final class Faults {
     private Faults() {}
 
     /**
-     * Returns whether the access to the i-th page of a call took place.
+     * Checks how the access to the i-th page of a call has ended, and returns whether the access has reached the page.
+     * An access that fails only its tag check has reached the page.
      *
+     * @param access {@code READ} or {@code WRITE}
+     * @param seen what the call has observed on the real kernel
      * @throws Violation if the observed fault, or its absence, is not allowed
      */
     static boolean judgeAccessTookPlace(Memory memory, Call call, int i, Flag access, Observation seen)
             throws Violation {
         Page page = memory.page(call.range().page(i));
         Fault fault = seen.pages().get(i).fault();
-        // ptrace uses FOLL_FORCE, so it writes to read-only private pages too.
-        boolean permitted = page.vma().permits(call.type() == CallType.PTRACE_POKE ? Flag.READ : access);
+        // ptrace writes with FOLL_FORCE, so the page need only be readable.
+        Flag neededPermission = call.type() == CallType.PTRACE_POKE ? Flag.READ : access;
+        boolean permitted = page.vma().permits(neededPermission);
+        // Even a permitted access may fail: after an injected allocation failure, for example, or with a userfault.
         boolean mayFail = seen.mayFail() || mayUserfault(memory, page, access);
         boolean allowed = switch (fault) {
             case NONE -> permitted;
             case TAG_CHECK -> permitted && call.type() == CallType.CHECKED_LOAD;
             case SIGSEGV -> !permitted;
             case SIGBUS -> permitted && mayFail;
+            // The kernel made the access for the process, and returned an error in place of either signal.
             case ERROR -> !permitted || mayFail;
         };
         if (!allowed) {
-            throw Violation.fault(call, i, fault, permitted ? Fault.NONE : Fault.SIGSEGV);
+            Fault expected = permitted ? Fault.NONE : Fault.SIGSEGV;
+            throw Violation.fault(call, i, fault, expected);
         }
         return fault == Fault.NONE || fault == Fault.TAG_CHECK;
     }
 
     /**
-     * Whether the access may raise a userfault. Programs ask for {@code UFFD_FEATURE_SIGBUS}, so that shows as a
-     * SIGBUS.
+     * Whether the access may raise a userfault. Test programs enable {@code UFFD_FEATURE_SIGBUS}, so they see a
+     * userfault as a SIGBUS.
      */
     private static boolean mayUserfault(Memory memory, Page page, Flag access) {
         Vma vma = page.vma();
@@ -55,7 +62,8 @@ final class Faults {
     }
 
     /**
-     * Whether the page may be unpopulated. That is the kernel's choice for a page of zeros. Any other page must exist.
+     * Whether the page may be unpopulated. The specification keeps a set of possible contents for each page. If one of
+     * them is all zeros, the kernel is free to leave the page unpopulated. Any other page must exist.
      */
     static boolean mayBeMissing(Memory memory, Page page) {
         return Sets.any(

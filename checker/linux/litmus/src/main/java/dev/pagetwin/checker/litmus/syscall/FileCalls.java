@@ -13,11 +13,14 @@ import java.util.function.UnaryOperator;
 /**
  * The {@link Rule}s of the calls on the one file that a test program has: read, write, hole punching and
  * truncation. Dropping a page resets its data and its tags. Writing or zeroing bytes leaves the tags alone.
+ *
+ * <p>A rule starts with its precondition, which is {@code Rule.ALWAYS} if there is none. Where Linux has a choice, the
+ * state ({@link Memory}) keeps all contents that a page may have.
  */
 final class FileCalls {
     /**
-     * {@code FALLOC_FL_PUNCH_HOLE}, from a granule of the first page on ({@code shmem_undo_range},
-     * {@code ext4_punch_hole}).
+     * {@code FALLOC_FL_PUNCH_HOLE} ({@code shmem_undo_range}, {@code ext4_punch_hole}). The hole may start at a granule
+     * within its first page.
      */
     static final Rule PUNCH = Rule.succeedingWithEffect(
             Rule.ALWAYS, (memory, call) -> discardFrom(memory, call, call.len(), page -> afterPunch(memory, page)));
@@ -39,7 +42,10 @@ final class FileCalls {
     /** Reads the file through a pipe, which holds the page itself. */
     static final Rule SPLICE = Rule.checkingObservation(Rule::isNotHugetlb, FileCalls::read);
 
-    /** Reads through a dma-buf that pins the page ({@code memfd_pin_folios}). The kernel may refuse to make one. */
+    /**
+     * Reads through a dma-buf that pins the page ({@code memfd_pin_folios}). The memfd must be sealed. The read may
+     * always fail, since the kernel may refuse to create the dma-buf.
+     */
     static final Rule UDMABUF = Rule.checkingObservation(
             (memory, call) -> memory.setup().has(Arg.SEALED),
             (memory, call, seen) ->
@@ -64,8 +70,8 @@ final class FileCalls {
     }
 
     /**
-     * Only a file on disk supports unbuffered I/O. Unbuffered I/O is not combined with injected failures, since a
-     * direct write that fails may still have reached the disk.
+     * Whether the specification covers the call's kind of I/O. Unbuffered I/O needs a file on disk. It must also have
+     * no injected allocation failure, since a direct write that fails may still have reached the disk.
      */
     private static boolean ioIsPossible(Memory memory, Call call) {
         boolean isBuffered = !call.has(Arg.IO);
@@ -73,8 +79,8 @@ final class FileCalls {
     }
 
     /**
-     * Discards {@code len} pages from the call's offset on. If the call starts at a granule within the first page, the
-     * rest of that page is zeroed instead.
+     * Drops {@code len} pages from the call's offset on. If the call starts in the middle of the first page, that page
+     * is kept, and its data is zeroed from there to its end.
      *
      * @param changeMapping what happens to each page of a process that maps a dropped page
      */
@@ -97,14 +103,21 @@ final class FileCalls {
     }
 
     /**
-     * Returns a mapped page as it is after a hole was punched under it. In shmem, a private copy survives. If the page
-     * may still be the file's page, or holds only zeros, it may have been zapped, so both results stay possible.
-     * hugetlbfs may drop even a private copy, if it gets the VMA's lock ({@code hugetlb_vmdelete_list}).
+     * Returns a process's page as it is after a hole was punched in the file under it. There are three cases:
+     *
+     * <ul>
+     *   <li>A private copy with data survives, except in hugetlbfs.
+     *   <li>hugetlbfs may drop even such a copy, if it gets the VMA's lock ({@code hugetlb_vmdelete_list}). So the page
+     *       may be unchanged or zapped.
+     *   <li>Any other page may be the file's own page, or may hold only zeros. Such a page too may be unchanged or
+     *       zapped.
+     * </ul>
      */
     private static Page afterPunch(Memory memory, Page page) {
         boolean isCertainlyCopy = !Sets.any(page.values(), PageValue::hasNoPrivateData);
         boolean survives = isCertainlyCopy && !memory.usesHugetlb();
         Page after = survives ? page : page.withAlternatives(page.zapped().values());
+        // The process can no longer be sure that it maps the page that it has pinned.
         return after.with(Flag.PINNED, false);
     }
 

@@ -7,7 +7,14 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** The {@link Rule}s of the madvise(2) calls whose effect a process can notice ({@code madvise_vma_behavior}). */
+/**
+ * The {@link Rule}s of the madvise(2) calls whose effect a process can notice ({@code madvise_vma_behavior}).
+ *
+ * <p>Each rule is built from two functions. The first says which VMAs accept the advice, and the second how the advice
+ * changes a page. {@code withPrecondition} adds a condition that Linux requires, and {@code definedOnlyIf} a condition
+ * without which this specification does not predict the call. Flags are kept for each page, so {@code page.with} sets
+ * or clears a flag of the VMA or PTE at that page.
+ */
 final class Madvise {
 
     /** Zaps the range, unless it is locked. Anonymous pages then read as zero, data and tags. */
@@ -16,7 +23,10 @@ final class Madvise {
     /** Zaps the range, even if it is locked. */
     static final Rule DONTNEED_LOCKED = ruleOfAdvice(vma -> true, Page::zapped);
 
-    /** Until the next write, reclaim may discard the page: data and tags together, for this process alone. */
+    /**
+     * Until the next write, reclaim may discard the page, with its data and its tags. That affects only this process.
+     * The process can then no longer be sure that it maps a page that it has pinned, so {@code PINNED} is cleared.
+     */
     static final Rule FREE = ruleOfAdvice(
                     vma -> vma.anonymous() && !vma.has(Flag.LOCKED),
                     page -> page.with(Flag.PINNED, false)
@@ -34,7 +44,7 @@ final class Madvise {
     static final Rule WIPEONFORK = ruleOfAdvice(Vma::anonymous, page -> page.with(Flag.WIPEONFORK, true))
             .withPrecondition(Rule::isNotHugetlb);
 
-    /** Undoes {@link #WIPEONFORK}. A droppable mapping is always wiped. */
+    /** Undoes {@link #WIPEONFORK}. A {@code MAP_DROPPABLE} mapping refuses this advice, since it is always wiped. */
     static final Rule KEEPONFORK =
             ruleOfAdvice(vma -> !vma.has(Flag.DROPPABLE), page -> page.with(Flag.WIPEONFORK, false));
 
@@ -51,17 +61,17 @@ final class Madvise {
     private Madvise() {}
 
     /**
-     * Builds the rule of one advice. Like madvise, it skips holes, and returns ENOMEM at the end if there was one.
+     * Builds the rule of one advice. Like madvise, the rule skips unmapped pages, and expects ENOMEM if there were any.
      *
      * @param accepted the VMAs that take the advice
      * @param change the effect on each mapped page
      */
     private static Rule ruleOfAdvice(Predicate<Vma> accepted, UnaryOperator<Page> change) {
         return new Rule(
-                Rule.everyVma(vma -> !vma.mapped() || accepted.test(vma)),
-                Rule.ALWAYS,
-                Madvise::judgeResult,
-                Rule.changingEachPage(page -> page.vma().mapped() ? change.apply(page) : page));
+                /* precondition= */ Rule.everyVma(vma -> !vma.mapped() || accepted.test(vma)),
+                /* limit= */ Rule.ALWAYS,
+                /* judge= */ Madvise::judgeResult,
+                /* effect= */ Rule.changingEachPage(page -> page.vma().mapped() ? change.apply(page) : page));
     }
 
     private static Memory judgeResult(Memory memory, Call call, Observation seen) throws Violation {

@@ -10,8 +10,12 @@ import java.util.stream.IntStream;
 /**
  * The {@link Rule}s of the calls that create, change, move and remove VMAs: mmap, munmap, mprotect and mremap.
  *
- * <p>Some calls that Linux accepts are left undefined. Either this specification cannot predict their result, or
- * the executor (the program that makes the calls on a real kernel) cannot make them.
+ * <p>A rule has a precondition ({@code accepts...}), which says whether Linux accepts the call, and an effect. Some
+ * accepted calls are excluded with {@code definedOnlyIf}. Either this specification cannot predict their result, or the
+ * executor (the program that makes the calls on a real kernel) cannot make them.
+ *
+ * <p>A test program works on {@code memory.pages()} pages, the <em>test range</em>. A {@link Vma} holds the attributes
+ * of a single page, and a <em>hole</em> is an unmapped page.
  */
 final class Mappings {
     /** mmap with {@code MAP_FIXED} ({@code mmap_region}). */
@@ -30,15 +34,15 @@ final class Mappings {
     static final Rule MREMAP = Rule.succeedingWithEffect(Mappings::acceptsMremap, Mappings::remap)
             .definedOnlyIf(Mappings::canPredictMremap);
 
-    /** Unmaps everything. The result is what {@code VmLck} and {@code HugetlbPages} still count. */
+    /** Unmaps everything. The call returns the sum of {@code VmLck} and {@code HugetlbPages}, which must then be 0. */
     static final Rule MUNMAP_ALL = Rule.succeedingWithEffect(
                     Rule.ALWAYS,
                     (memory, call) -> memory.withPages(new Range(call.mm(), 0, memory.pages()), i -> Page.HOLE))
             .definedOnlyIf(Rule::hasNoInjectedFailure);
 
     /**
-     * Moves the rest of a 4 GiB VMA ({@code wide=yes}) far away and back, which moves whole page tables
-     * ({@code move_normal_pud}).
+     * Moves a VMA of 4 GiB, from the call's address to its end, far away and back again. So nothing changes for the
+     * process, but the kernel moves whole page tables ({@code move_normal_pud}).
      */
     static final Rule MREMAP_FAR = Rule.succeedingWithEffect(Rule.ALWAYS, Rule.NO_EFFECT)
             .definedOnlyIf(Rule::hasNoInjectedFailure)
@@ -49,14 +53,18 @@ final class Mappings {
     /** Linux refuses {@code PROT_MTE} for a file on disk, and {@code MAP_DROPPABLE} for hugetlb. */
     private static boolean acceptsMmap(Memory memory, Call call) {
         Vma vma = vma(call);
-        return !(vma.has(Flag.MTE) && memory.mapsDiskFile(vma)) && !(vma.has(Flag.DROPPABLE) && memory.usesHugetlb());
+        boolean isMteOnDiskFile = vma.has(Flag.MTE) && memory.mapsDiskFile(vma);
+        boolean isDroppableHugetlb = vma.has(Flag.DROPPABLE) && memory.usesHugetlb();
+        return !isMteOnDiskFile && !isDroppableHugetlb;
     }
 
     private static boolean canPredictMmap(Memory memory, Call call) {
         boolean isAnonymousWithOffset = !vma(call).fileBacked() && call.has(Arg.OFF);
-        boolean isWideFromInsideRange = call.has(Arg.WIDE) && call.range().end() != memory.pages();
+        // With wide=yes, the mapping goes on for 4 GiB after the call's pages. That extra part must lie wholly outside
+        // the test range.
+        boolean widePartOverlapsTestRange = call.has(Arg.WIDE) && call.range().end() != memory.pages();
         boolean hasUnspecifiedFlag = call.has(Arg.GROWSDOWN) || call.has(Arg.BEYOND) || call.has(Arg.DEVICE);
-        return !isAnonymousWithOffset && !isWideFromInsideRange && !hasUnspecifiedFlag;
+        return !isAnonymousWithOffset && !widePartOverlapsTestRange && !hasUnspecifiedFlag;
     }
 
     private static Memory map(Memory memory, Call call) {
@@ -101,6 +109,7 @@ final class Mappings {
     /** Whether Linux accepts an mremap. The source must lie in one VMA. */
     private static boolean acceptsMremap(Memory memory, Call call) {
         Vma first = memory.vma(call.mm(), call.va());
+        // Each page must have the attributes of the first page, and in a file the next offset.
         boolean isOneVma = IntStream.range(0, call.len())
                 .allMatch(i ->
                         memory.vma(call.mm(), call.va() + i).withoutPteFlags().equals(first.pagesFurtherOn(i)));
@@ -129,12 +138,12 @@ final class Mappings {
         if (growsPastEndOfFile) {
             return false;
         }
-        // After an injected failure the executor repeats the call. That goes wrong if the move has failed half-way and
-        // its source stays mapped.
+        // FAIL_NTH injects an allocation failure. If the call then fails, the executor repeats it. The repetition goes
+        // wrong if the first attempt has moved only some pages, and has left the source mapped.
         if (call.has(Arg.DONTUNMAP) && call.has(Arg.FAIL_NTH) && call.len() > 1) {
             return false;
         }
-        // It also goes wrong if the failed move has already unmapped the end of its source.
+        // The repetition also goes wrong if the first attempt has already unmapped the end of the source, to shrink it.
         if (call.has(Arg.SHRINK) && call.has(Arg.FAIL_NTH) && !isInPlace(call)) {
             return false;
         }
@@ -143,7 +152,8 @@ final class Mappings {
         if (call.has(Arg.DONTUNMAP) && first.has(Flag.LOCKED) && hasLockedNeighbour(memory, call)) {
             return false;
         }
-        // If source and destination overlap, the executor needs two system calls, by way of a free address.
+        // If source and destination overlap, the executor moves the pages to a free address first, and then on to the
+        // destination. It can do that only for a plain move.
         boolean needsTwoMoves = !isInPlace(call) && call.range().overlaps(call.destination());
         boolean isPlainMove = !call.has(Arg.GROW) && !call.has(Arg.DONTUNMAP) && !call.has(Arg.FAIL_NTH);
         return !needsTwoMoves || isPlainMove;
@@ -163,18 +173,19 @@ final class Mappings {
     private static Memory remap(Memory memory, Call call) {
         Vma first = memory.vma(call.mm(), call.va());
         // Page i of the result is the old page i, or a new page where the range has grown.
-        IntFunction<Page> source =
+        IntFunction<Page> resultPage =
                 i -> i < call.len() ? memory.page(call.range().page(i)) : Page.fresh(first.pagesFurtherOn(i));
         if (isInPlace(call)) {
-            return memory.withPages(call.range(), i -> Page.HOLE).withPages(call.destination(), source);
+            return memory.withPages(call.range(), i -> Page.HOLE).withPages(call.destination(), resultPage);
         }
-        // Empty or unmap the source. The moved pages lose their userfaultfd registration.
+        // The source is unmapped. With MREMAP_DONTUNMAP it stays mapped, but is emptied and unlocked. The moved pages
+        // lose their userfaultfd registration.
         return memory.withEachPageChanged(
                         call.range(),
                         page -> call.has(Arg.DONTUNMAP)
                                 ? Page.fresh(page.vma().withoutPteFlags().with(Flag.LOCKED, false))
                                 : Page.HOLE)
-                .withPages(call.destination(), i -> source.apply(i).unregistered());
+                .withPages(call.destination(), i -> resultPage.apply(i).unregistered());
     }
 
     private static boolean isMappedToEndWithoutUffd(Memory memory, Call call) {

@@ -16,21 +16,24 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The state of the system call specification: the pages of each process, and of the program's one file. Immutable.
+ * The state of the system call specification: the pages of each process of a test program, and the pages of the one
+ * file that the program has. Immutable.
  *
  * <p>The state holds a <em>set</em> of possible contents for each page, since Linux often has a choice: after
  * {@code MADV_FREE}, for example, a page holds its old data or zeros. A read narrows that set. The {@link Rule} of each
  * call computes the next state with the methods of this class.
  *
- * <p>A {@link Page} has its VMA and its possible {@link PageValue}s. A value is either an anonymous page with a
- * {@link Content} (data and tags), or stands for whatever the file holds. {@code mm} is the number of a process, and
- * {@code va} is the number of a page in the range under test.
+ * <p>A {@link Content} is the data and tags of a page. A page of the file is simply a set of contents. A {@link Page}
+ * of a process has a VMA and a set of possible {@link PageValue}s. A value is either an anonymous page with its own
+ * content, or means "the process sees the file's page here".
+ *
+ * <p>{@code mm} is the number of a process, and {@code va} is the number of a page in the address range under test.
  */
 public final class Memory {
     /** The most processes that a program has at a time. */
     public static final int PROCESSES = Arg.MM.max() + 1;
 
-    /** The program's settings, which never change. */
+    /** The program's settings, which never change. They are written like a call, in the program's first line. */
     private final Call setup;
 
     /** The pages of each process; empty for a process that does not exist. */
@@ -57,7 +60,7 @@ public final class Memory {
         return setup;
     }
 
-    /** The size of the address range under test, and of the file. */
+    /** The number of pages in the address range under test. The file has the same number. */
     public int pages() {
         return file.size();
     }
@@ -102,6 +105,7 @@ public final class Memory {
     public boolean defines(Call call) {
         Rule rule = call.rule();
         return ExecutorLimits.hasValidArguments(this, call)
+                // The conditions that Linux sets, and then those that the specification adds.
                 && rule.precondition().test(this, call)
                 && rule.limit().test(this, call);
     }
@@ -163,8 +167,9 @@ public final class Memory {
             memory = memory.withEachPageChanged(
                     new Range(mm, 0, pagesOfProcess(mm).size()), page -> {
                         int pageOffset = page.vma().offset();
-                        boolean mapsPart = page.vma().fileBacked() && pageOffset >= offset && pageOffset < offset + len;
-                        return mapsPart ? change.apply(page) : page;
+                        boolean isAffected =
+                                page.vma().fileBacked() && pageOffset >= offset && pageOffset < offset + len;
+                        return isAffected ? change.apply(page) : page;
                     });
         }
         return memory;
@@ -177,7 +182,8 @@ public final class Memory {
 
     /**
      * This state after a write to {@code len} pages of the file. As in POSIX, a private mapping may or may not see the
-     * write, since it may have got its own copy of the page by now. So the old contents stay possible for it.
+     * write, since the kernel may have copied the page for that mapping earlier. So each privately mapped page gets
+     * further possible values: private copies of the file's old contents.
      */
     Memory writeFile(int offset, int len, UnaryOperator<Content> change) {
         Memory withPossibleCopies = withFileMappingsChanged(
@@ -216,16 +222,17 @@ public final class Memory {
      * its possible contents.
      */
     Memory unionWith(Memory other) {
-        Memory joined =
-                new Memory(setup, processes, replaced(file, 0, pages(), i -> Sets.union(file(i), other.file(i))));
+        List<Set<Content>> mergedFile =
+                replaced(file, /* first= */ 0, pages(), i -> Sets.union(file(i), other.file(i)));
+        Memory merged = new Memory(setup, processes, mergedFile);
         for (int mm = 0; mm < PROCESSES; mm++) {
             Range whole = new Range(mm, 0, pagesOfProcess(mm).size());
-            joined = joined.withPages(whole, i -> {
+            merged = merged.withPages(whole, i -> {
                 Page otherPage = other.page(whole.page(i));
                 return page(whole.page(i)).withAlternatives(otherPage.values());
             });
         }
-        return joined;
+        return merged;
     }
 
     /** Returns a copy of a list with {@code count} elements from {@code first} on replaced. */

@@ -6,10 +6,13 @@ import java.util.stream.Stream;
 
 /**
  * Computes the right result of the call {@code mte.access} for {@link ThreadAbi}, and puts results into words.
- * In that call a thread applies MTE settings, goes through an event, and makes one access through a pointer with
- * a given tag. The result has a bit for each {@link Effect} of that access.
  *
- * <p>For example, a load with a wrong tag and {@code checks=sync} must give {@code SEGV_MTESERR + SI_ADDR}.
+ * <p>In that call, a thread first applies MTE settings. Then comes an event that may change the settings, such as a
+ * fork, an exec or a signal. Finally the thread makes one access through a pointer with a given tag. The result has a
+ * bit for each {@link Effect} of that access.
+ *
+ * <p>For example, a load with a wrong tag and {@code checks=sync} must give {@code SEGV_MTESERR + SI_ADDR}: a
+ * synchronous tag check fault, with the address in {@code si_addr}.
  */
 final class MteAccessResults {
     private static final String NO_CHECK = "none";
@@ -19,6 +22,7 @@ final class MteAccessResults {
     /** The right result of the call. */
     static long expected(Call call) {
         Call settings = MteStateResults.settingsAfterEvent(call);
+        // One of load, store, kernel-load and kernel-store.
         String accessKind = call.valueText(Arg.BY);
         // A pointer with the right tag passes every check, which is the same as no check.
         boolean hasRightTag = call.get(Arg.TAG) == ThreadAbi.MEMORY_TAG;
@@ -35,6 +39,7 @@ final class MteAccessResults {
         if (settings.has(Arg.STORE_ONLY) && !writes) {
             return NO_CHECK;
         }
+        // If the thread has asked for both sync and async, the CPU's preferred mode decides.
         String mode = settings.valueText(settings.is(Arg.CHECKS, "both") ? Arg.PREFERRED : Arg.CHECKS);
         if (!mode.equals("asymm")) {
             return mode;
@@ -44,12 +49,13 @@ final class MteAccessResults {
     }
 
     /**
-     * For the kernel's own accesses, the documentation promises tag checks only as a best effort. We still
-     * require the checks for read() and write(), which simply copy the buffer.
+     * The right result if the kernel accesses the thread's buffer, in read() or write(). Linux documents tag checks in
+     * such accesses only as a best effort. We still require them here, since these two calls simply copy the buffer.
      */
     private static long ofKernelAccess(Call call, Call settings, String mode) {
         // The kernel accepts a tagged pointer only from a thread that has enabled the tagged address ABI.
-        boolean lacksTaggedAbi = call.has(Arg.TAG) && !settings.has(Arg.ENABLE);
+        boolean isPointerTagged = call.has(Arg.TAG);
+        boolean lacksTaggedAbi = isPointerTagged && !settings.has(Arg.ENABLE);
         boolean isRefused = mode.equals("sync") || lacksTaggedAbi;
         return ThreadAbi.bits(isRefused ? Effect.EFAULT : Effect.ACCESS);
     }
@@ -58,6 +64,7 @@ final class MteAccessResults {
         boolean handlesSigsegv = !call.is(Arg.SIGSEGV, "blocked") && !call.is(Arg.SIGSEGV, "ignored");
         if (mode.equals("sync")) {
             // A synchronous fault prevents the access, and kills a thread that blocks or ignores SIGSEGV.
+            // sigsegv=tag-bits installs the handler with SA_EXPOSE_TAGBITS, so si_addr keeps the pointer's tag.
             boolean exposesTag = call.is(Arg.SIGSEGV, "tag-bits") && call.has(Arg.TAG);
             Effect address = exposesTag ? Effect.TAGGED_SI_ADDR : Effect.SI_ADDR;
             return handlesSigsegv ? ThreadAbi.bits(Effect.SEGV_MTESERR, address) : ThreadAbi.bits(Effect.DEATH);

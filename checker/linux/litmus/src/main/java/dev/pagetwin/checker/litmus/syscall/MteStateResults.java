@@ -4,9 +4,10 @@ import java.util.BitSet;
 import java.util.StringJoiner;
 
 /**
- * Computes the right result of the call {@code mte.state} for {@link ThreadAbi}, and puts results into words. In
- * that call a thread applies MTE settings, goes through an event, and returns the value that {@code show=} asks
- * for.
+ * Computes the right result of the call {@code mte.state} for {@link ThreadAbi}, and puts results into words.
+ *
+ * <p>In that call, a thread first applies MTE settings. Then comes the <em>event</em> that {@code across=} names, such
+ * as a fork, an exec or a signal handler. Finally the thread returns the value that {@code show=} asks for.
  *
  * <p>For example, {@code mte.state tco=yes across=handler show=tco} must return 0, since a signal handler runs
  * with {@code PSTATE.TCO} clear.
@@ -24,9 +25,10 @@ final class MteStateResults {
     /** Whether the other arguments of {@code mte.state} let it observe what its {@code show=} asks for. */
     static boolean isObservable(Call call) {
         return switch (call.valueText(Arg.SHOW)) {
-            // These two are not tested across an event. The tracer reads the register set before the event happens.
+            // These two are tested only without an event. A tracer reads the ptrace register set before the event, and
+            // the CPU's preferred mode at boot does not depend on the thread.
             case "regset", "boot-preferred" -> !call.has(Arg.ACROSS);
-            // Only a new program is sure to have its initial mappings.
+            // Whether the initial stack and data have PROT_MTE can be tested only in a program that has just started.
             case "initial-tags" -> call.is(Arg.ACROSS, "exec");
             case "async-faults" -> call.is(Arg.CHECKS, "async");
             case "preferred" -> call.has(Arg.PREFERRED);
@@ -45,8 +47,8 @@ final class MteStateResults {
                         | settings.get(Arg.INCLUDE) << PR_MTE_TAG_SHIFT
                         | settings.get(Arg.STORE_ONLY) << PR_MTE_STORE_ONLY_SHIFT;
             case "tco" -> settings.get(Arg.TCO);
-            // The result has a bit for each tag that was generated. An empty mask generates only tag 0, which is the
-            // result 1.
+            // The thread generates random tags, and the result has a bit for each tag that occurred. That must equal
+            // the include mask. With an empty mask only tag 0 occurs, so only bit 0 is set.
             case "generated-tags" -> Math.max(settings.get(Arg.INCLUDE), 1);
             // The initial stack and data have no PROT_MTE.
             case "initial-tags" -> 0;
@@ -55,6 +57,7 @@ final class MteStateResults {
             // The thread stores through a wrong tag right before the event. It must get exactly one signal, unless
             // PSTATE.TCO turns the check off. No other thread may get a signal.
             case "async-faults" -> call.has(Arg.TCO) ? 0 : 1;
+            // The CPU's mte_tcf_preferred: first as the call has set it, and then as it was at boot.
             case "preferred" -> call.get(Arg.PREFERRED);
             case "boot-preferred" -> Arg.PREFERRED.parse("async");
             default -> throw new IllegalArgumentException(call.toString());
@@ -83,6 +86,7 @@ final class MteStateResults {
             case "initial-tags" -> result == 0 ? "stack and data without PROT_MTE" : "stack or data with PROT_MTE";
             case "hwcap" -> result == 0 ? "no HWCAP2_MTE" : "HWCAP2_MTE";
             case "async-faults" -> result + " SEGV_MTEAERR";
+            // The values of show= that remain are preferred and boot-preferred.
             default ->
                 result > 0 && result <= Arg.PREFERRED.max()
                         ? "mte_tcf_preferred=" + Arg.PREFERRED.text((int) result)

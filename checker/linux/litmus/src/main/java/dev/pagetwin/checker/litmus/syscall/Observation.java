@@ -8,11 +8,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a process observed in one call.
+ * What a process of a test program observed in one call, which is a system call or a memory access.
  *
  * @param result 0, a number of pages, or a negative errno
  * @param pages for a memory access, one element for each page
- * @param mayFail whether an injected failure or a concurrent truncation allows the access to fail
+ * @param mayFail whether the access is allowed to fail although its VMA permits it, for example after an injected
+ *     allocation failure, or in a race with a truncation
  */
 public record Observation(long result, List<Access> pages, boolean mayFail) {
     static final int ENOMEM = 12;
@@ -28,7 +29,11 @@ public record Observation(long result, List<Access> pages, boolean mayFail) {
         ERROR
     }
 
-    /** The access to one page. Of {@code content}, only the granules and fields that the call reads count. */
+    /**
+     * The access to one page.
+     *
+     * @param content the data and tags that were read. Any part that the call does not read means nothing
+     */
     public record Access(Fault fault, Content content) {}
 
     public Observation(long result, List<Access> pages) {
@@ -39,25 +44,31 @@ public record Observation(long result, List<Access> pages, boolean mayFail) {
     public static @Nullable Mismatch firstDifference(Observation expected, Observation found) {
         if (expected.result() != found.result()) {
             return new Mismatch(
-                    Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, found.result(), List.of(expected.result()));
+                    Kind.WRONG_RESULT,
+                    /* page= */ 0,
+                    /* granule= */ 0,
+                    found.result(),
+                    /* allowed= */ List.of(expected.result()));
         }
-        for (int page = 0;
-                page < Math.min(expected.pages().size(), found.pages().size());
-                page++) {
+        int pageCount = Math.min(expected.pages().size(), found.pages().size());
+        for (int page = 0; page < pageCount; page++) {
             Access expectedAccess = expected.pages().get(page);
-            Access access = found.pages().get(page);
-            if (expectedAccess.fault() != access.fault()) {
-                long fault = expectedAccess.fault().ordinal();
-                return new Mismatch(
-                        Kind.WRONG_FAULT, page, /* granule= */ 0, access.fault().ordinal(), List.of(fault));
+            Access foundAccess = found.pages().get(page);
+            if (expectedAccess.fault() != foundAccess.fault()) {
+                long expectedFault = expectedAccess.fault().ordinal();
+                long foundFault = foundAccess.fault().ordinal();
+                return new Mismatch(Kind.WRONG_FAULT, page, /* granule= */ 0, foundFault, List.of(expectedFault));
             }
+            Content expectedContent = expectedAccess.content();
+            Content foundContent = foundAccess.content();
+            // Compare the data, and then the tags.
             for (Field field : Field.values()) {
                 int granule =
-                        expectedAccess.content().firstDifferingGranule(access.content(), field, 0, Content.GRANULES);
+                        expectedContent.firstDifferingGranule(foundContent, field, /* first= */ 0, Content.GRANULES);
                 if (granule >= 0) {
                     Kind kind = field == Field.DATA ? Kind.WRONG_DATA : Kind.WRONG_TAGS;
-                    long value = expectedAccess.content().get(field, granule);
-                    return new Mismatch(kind, page, granule, access.content().get(field, granule), List.of(value));
+                    long expectedValue = expectedContent.get(field, granule);
+                    return new Mismatch(kind, page, granule, foundContent.get(field, granule), List.of(expectedValue));
                 }
             }
         }

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * A test program: its settings, and the calls of up to three processes in one global order. A call with {@code race=N}
  * runs while a second thread makes the next N calls.
  *
- * @param setup a call of type {@link CallType#SETUP}
+ * @param setup the settings, which are written like a call of type {@link CallType#SETUP}
  */
 public record Program(Call setup, List<Call> calls) {
     /** Stands for a call's index where there is no such call. */
@@ -47,7 +47,8 @@ public record Program(Call setup, List<Call> calls) {
         List<Step> steps = new ArrayList<>();
         int first = 0;
         while (first < calls.size()) {
-            int next = first + 1 + calls.get(first).get(Arg.RACE);
+            int racingCalls = calls.get(first).get(Arg.RACE);
+            int next = first + 1 + racingCalls;
             steps.add(new Step(calls.subList(first, Math.min(calls.size(), next))));
             first = next;
         }
@@ -56,7 +57,8 @@ public record Program(Call setup, List<Call> calls) {
 
     /**
      * Returns this program without its undefined calls. A call is undefined if the specification cannot predict what it
-     * does in the state before it. The calls of an undefined race are tried one after the other instead.
+     * does in the state before it. If a whole race is undefined, its calls are made one after the other instead, and
+     * each is kept if it is defined then.
      */
     public Program withoutUndefinedCalls() {
         List<Call> kept = new ArrayList<>();
@@ -64,6 +66,7 @@ public record Program(Call setup, List<Call> calls) {
         Deque<Step> steps = new ArrayDeque<>(steps());
         while (!steps.isEmpty()) {
             Step step = steps.removeFirst();
+            // The state after the step, or null if the step is undefined.
             Memory after = step.predictVmas(memory);
             if (after != null) {
                 kept.addAll(step.calls());
@@ -96,7 +99,7 @@ public record Program(Call setup, List<Call> calls) {
         return new Program(setup, calls.subList(0, count));
     }
 
-    /** The same calls with {@link Arg#UNCHECKED}. */
+    /** This program with {@code unchecked=yes}, a setting that allows undefined calls. */
     public Program asUnchecked() {
         return new Program(setup.with(Arg.UNCHECKED, true), calls);
     }

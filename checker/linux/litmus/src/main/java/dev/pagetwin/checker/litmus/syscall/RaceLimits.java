@@ -7,9 +7,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Says which calls of a test program may race, and during which calls the process may be killed with SIGKILL.
- * These restrictions come from the executor, the program that makes the calls on a real kernel, and are no rules
- * of Linux. {@link Step} leaves a step that breaks them undefined.
+ * Says which calls of a test program may race, and during which calls the process may be killed with SIGKILL. These
+ * restrictions come from the executor, the program that makes the calls on a real kernel, and not from Linux.
+ *
+ * <p>A {@link Step} is a single call or a race. In a race, the first thread makes one call, and meanwhile a second
+ * thread makes one or more calls. A <em>killed</em> call is one during which its process gets SIGKILL.
  */
 final class RaceLimits {
     /** Calls that never take part in a race and are never killed. */
@@ -49,8 +51,8 @@ final class RaceLimits {
             NUMA_SCAN);
 
     /**
-     * Calls that may be killed, since no other process can notice how far they got. The same holds for every call that
-     * is {@link CallType#isInvisibleToProcess}.
+     * Calls that may be killed, since no other process can notice how far they got. All calls that are
+     * {@link CallType#isInvisibleToProcess}, such as {@code MADV_PAGEOUT}, may be killed too, and are not listed here.
      */
     private static final Set<CallType> KILLABLE =
             EnumSet.of(READ, PIN, MMAP, MUNMAP, MPROTECT, MREMAP, MLOCK, DONTNEED, FREE, GUARD_INSTALL, UFFD_MOVE);
@@ -68,7 +70,7 @@ final class RaceLimits {
             EnumSet.of(KSM, TUNE),
             // The watermarks.
             EnumSet.of(KSWAPD, DIRECT_RECLAIM, MEMORY_HOG),
-            // The end of the file, which both move.
+            // The end of the file, which both calls change.
             EnumSet.of(TRUNCATE, FILE_WRITE),
             // The size of the file, which a pin relies on.
             EnumSet.of(PIN, TRUNCATE));
@@ -89,10 +91,10 @@ final class RaceLimits {
         }
         List<Call> secondThread = step.racingCalls();
         for (Call call : secondThread) {
-            // All calls of the second thread must be in one live process, and must not race or be killed themselves.
+            // All calls of the second thread must be in one live process.
             boolean isInThreadsProcess = call.mm() == secondThread.get(0).mm() && memory.isAlive(call.mm());
-            boolean isInterrupted = call.has(Arg.RACE) || call.has(Arg.KILL);
-            if (!isInThreadsProcess || isInterrupted || !mayRaceWithEachOther(first.type(), call.type())) {
+            boolean startsRaceOrIsKilled = call.has(Arg.RACE) || call.has(Arg.KILL);
+            if (!isInThreadsProcess || startsRaceOrIsKilled || !mayRaceWithEachOther(first.type(), call.type())) {
                 return false;
             }
         }
@@ -100,8 +102,9 @@ final class RaceLimits {
     }
 
     /**
-     * A call with a tagged address must run alone, because the executor has one address tag for all threads. So
-     * must a call that expects an error, because a racing call could remove the cause of that error.
+     * Whether a call may neither race nor be killed. That holds for a call with a tagged address, because the executor
+     * has one address tag for all threads. It also holds for a call that expects an error, because a racing call could
+     * remove the cause of that error.
      */
     private static boolean needsToRunAlone(Call call) {
         return call.tagsAddress() || call.has(Arg.ERROR);
@@ -109,7 +112,8 @@ final class RaceLimits {
 
     /**
      * Whether a call may be killed. A killed call reports nothing, so the specification cannot know how far it got.
-     * That is acceptable only if other processes cannot notice how far it got, or with {@code unchecked=yes}.
+     * That is acceptable if other processes cannot notice how far it got. It is also acceptable in a program with
+     * {@code unchecked=yes}, whose results the specification does not predict.
      */
     private static boolean mayBeKilled(Memory memory, CallType type) {
         return !NEVER_RACED_OR_KILLED.contains(type)

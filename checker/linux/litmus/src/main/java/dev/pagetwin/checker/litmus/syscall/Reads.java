@@ -16,8 +16,11 @@ import java.util.stream.Collectors;
 /**
  * The {@link Rule}s of the calls that read data or tags. A process must read what it last stored.
  *
- * <p>A page may have several possible contents ({@link Memory}). A read must agree with at least one of them, and rules
- * out the others for all later reads.
+ * <p>A page may have several possible contents ({@link Memory}), since Linux often has a choice. A read must agree with
+ * at least one of them, and rules out the others for all later reads.
+ *
+ * <p>Each rule has a precondition, and a function that judges what the call has read. {@code definedOnlyIf} adds a
+ * condition without which the specification does not predict the call.
  */
 final class Reads {
     /** Reads the data and tags of whole pages. */
@@ -29,7 +32,10 @@ final class Reads {
     /** A read through {@code /proc/self/mem} ({@code __access_remote_vm}). */
     static final Rule MEM_READ = LOAD.definedOnlyIf(Rule.everyVma(vma -> vma.permits(Flag.READ)));
 
-    /** An {@code O_DIRECT} write to disk, for which the page is pinned ({@code bio_iov_iter_get_pages}). */
+    /**
+     * An {@code O_DIRECT} write to disk, which reads the process's page. The page is pinned meanwhile
+     * ({@code bio_iov_iter_get_pages}).
+     */
     static final Rule DIRECT_WRITE = LOAD.definedOnlyIf(Rule::hasNoInjectedFailure);
 
     /** A tag load instruction. */
@@ -39,8 +45,8 @@ final class Reads {
     static final Rule PTRACE_PEEK = Rule.checkingObservation(Rule.everyVma(Reads::showsTags), judgeReadOf(Field.TAG));
 
     /**
-     * A load through a tagged pointer, with synchronous tag checks. It is not combined with injected failures, since
-     * the signal's code would then be lost.
+     * A load through a tagged pointer, with synchronous tag checks. It is not combined with injected allocation
+     * failures, since the signal's {@code si_code} would then be lost.
      */
     static final Rule CHECKED_LOAD = Rule.checkingObservation(
                     Rule.everyVma(vma -> vma.permits(Flag.READ)), Reads::checkedLoad)
@@ -72,6 +78,7 @@ final class Reads {
         Range pageRange = call.range().page(i);
         Set<Content> possible = memory.possibleContents(pageRange.mm(), pageRange.va());
         Set<Content> matching = possible;
+        // A KVM guest sees the tags of every page, even without PROT_MTE.
         boolean seesTags =
                 memory.page(pageRange).vma().has(Flag.MTE) || call.type().isByKvmGuest();
         for (Field field : fields) {
@@ -92,7 +99,8 @@ final class Reads {
         if (vma.shared()) {
             return memory.withFile(vma.offset(), /* len= */ 1, old -> matching);
         }
-        // Keep each possible value of the page that has at least one matching content.
+        // A private page has a set of possible values. Each value is an anonymous page with one content, or stands for
+        // the file's page, which may have several. Keep each value that has at least one matching content.
         return memory.withEachPageChanged(
                 pageRange,
                 page -> new Page(
@@ -109,6 +117,7 @@ final class Reads {
      */
     static Set<Content> requireMatching(Set<Content> possible, Call call, int i, Field field, Content seen)
             throws Violation {
+        // A call reads either one granule, or the whole page.
         int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
         // Gives the first granule in which a content differs from what was read, or a negative number if it agrees.
         ToIntFunction<Content> firstWrongGranule =
@@ -117,7 +126,7 @@ final class Reads {
         if (!matching.isEmpty()) {
             return matching;
         }
-        // Report the content that agrees for longest, at its first wrong granule.
+        // No content agrees. Report those that agree up to the latest granule, and what they have in that granule.
         int granule = possible.stream().mapToInt(firstWrongGranule).max().orElseThrow();
         List<Long> allowed = possible.stream()
                 .filter(content -> firstWrongGranule.applyAsInt(content) == granule)
@@ -141,7 +150,7 @@ final class Reads {
 
     /** Keeps only the contents whose tag explains why the load has passed or failed its tag check. */
     private static Memory checkedLoad(Memory memory, Call call, Observation seen) throws Violation {
-        if (!Faults.judgeAccessTookPlace(memory, call, 0, Flag.READ, seen)) {
+        if (!Faults.judgeAccessTookPlace(memory, call, /* i= */ 0, Flag.READ, seen)) {
             return memory;
         }
         Fault fault = seen.pages().get(0).fault();
@@ -153,7 +162,8 @@ final class Reads {
             return wouldPass == hasPassed;
         });
         if (matching.isEmpty()) {
-            throw Violation.fault(call, 0, fault, fault == Fault.NONE ? Fault.TAG_CHECK : Fault.NONE);
+            Fault expected = hasPassed ? Fault.TAG_CHECK : Fault.NONE;
+            throw Violation.fault(call, /* page= */ 0, fault, expected);
         }
         return narrowed(memory, call.range(), matching);
     }

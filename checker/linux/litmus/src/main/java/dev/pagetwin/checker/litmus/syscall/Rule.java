@@ -8,16 +8,17 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * What the specification says about one type of call. The rule defines a call, which means that it predicts what
- * the call does, wherever both precondition and limit hold.
+ * What the specification says about one type of call, such as mmap or a load. Where both the precondition and the limit
+ * hold, the rule <em>defines</em> a call, which means that it predicts what the call does.
  *
- * <p>Precondition and limit read only VMAs, and only the effect changes VMAs. So the VMAs after each call are
- * known before a program runs, and a whole program can be sent to a kernel at once.
+ * <p>Precondition and limit depend on the VMAs, but not on the contents of pages. Only the effect changes VMAs, and it
+ * does not depend on the kernel's answers. So the VMAs after each call are known before a test program runs, and a
+ * whole program can be sent to a kernel at once.
  *
  * @param precondition what Linux requires; without it the call fails or does something else
  * @param limit what this specification or the test program requires, although Linux does not
- * @param judge checks what the process observed, and applies the changes that depend on it
- * @param effect the changes that follow in any case
+ * @param judge checks what the process observed, and makes the changes to the state that depend on the observation
+ * @param effect the changes to the state that happen whatever the process observed
  */
 record Rule(
         BiPredicate<Memory, Call> precondition,
@@ -26,16 +27,19 @@ record Rule(
         BiFunction<Memory, Call, Memory> effect) {
     static final BiPredicate<Memory, Call> ALWAYS = (memory, call) -> true;
     static final BiFunction<Memory, Call, Memory> NO_EFFECT = (memory, call) -> memory;
-    /** Accepts every result of a call that a process can notice. */
+    /** Accepts every result. For calls that are not {@link #INVISIBLE}. */
     static final Judge ANY_RESULT = (memory, call, seen) -> memory;
 
-    /** Accepts every result too. This is a separate object, by which {@link #isInvisible} recognises its rules. */
+    /**
+     * Does the same as {@link #ANY_RESULT}. It is a separate object so that {@link #isInvisible} can recognise an
+     * invisible rule by its judge.
+     */
     private static final Judge ANY_RESULT_OF_INVISIBLE_CALL = (memory, call, seen) -> memory;
 
-    /** A call that may return anything, and must change no data, tag or VMA. */
+    /** A call that is invisible to the process: it must change no data, tag or VMA, and may return anything. */
     static final Rule INVISIBLE = checkingObservation(ALWAYS, ANY_RESULT_OF_INVISIBLE_CALL);
 
-    /** A folio split is invisible. */
+    /** A folio split, which is invisible too. */
     static final Rule SPLIT = INVISIBLE.definedOnlyIf(Rule::isSplitOrderAlwaysSupported);
 
     /** A call that the specification defines in no state. */
@@ -99,11 +103,12 @@ record Rule(
         return (memory, call) -> memory.withEachPageChanged(call.range(), change);
     }
 
+    /** Whether the call runs without {@code fail-nth=}, which makes its n-th allocation fail. */
     static boolean hasNoInjectedFailure(Memory memory, Call call) {
         return !call.has(Arg.FAIL_NTH);
     }
 
-    /** Whether no injected failure and no memory limit can make the call fail. */
+    /** Whether the call runs without an injected allocation failure, a memory cgroup limit and injected I/O errors. */
     static boolean hasNoCauseToFail(Memory memory, Call call) {
         return hasNoInjectedFailure(memory, call)
                 && !memory.setup().has(Arg.LIMIT)

@@ -8,7 +8,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The unit in which {@link SyscallOracle} judges a program: one call, or a race. A race is a first call, and the
  * calls that a second thread makes while the first is in progress.
  *
- * <p>The specification defines a race only if {@link RaceLinearizability} accepts it.
+ * <p>A step is <em>defined</em> if the specification predicts what it does. A race is defined only if {@link
+ * RaceLinearizability} accepts it, and if it leaves the same VMAs in every order of its calls. A program with the
+ * setting {@code unchecked=yes} may also take most steps that are not defined.
  */
 public record Step(List<Call> calls) {
     public Step(Call call) {
@@ -32,9 +34,10 @@ public record Step(List<Call> calls) {
      * Predicts the VMAs after this step, which do not depend on what the kernel answers. The data and tags of the
      * returned state mean nothing.
      *
-     * @return null if the specification does not define the step. A race must leave the same VMAs in every order.
+     * @return null if the program may not take this step
      */
     public @Nullable Memory predictVmas(Memory before) {
+        // The first call's race=N says how many calls the second thread makes.
         boolean hasAllRacingCalls = first().get(Arg.RACE) == calls.size() - 1;
         if (!hasAllRacingCalls || !RaceLimits.canRun(before, this)) {
             return null;
@@ -42,18 +45,18 @@ public record Step(List<Call> calls) {
         if (isRace() && !before.isUnchecked() && !RaceLinearizability.isLinearizable(this)) {
             return null;
         }
-        Memory after = null;
+        Memory afterPreviousOrder = null;
         for (List<Integer> order : possibleOrders()) {
-            Memory memory = predictInOrder(before, order);
-            if (memory == null) {
+            Memory after = predictInOrder(before, order);
+            if (after == null) {
                 return null;
             }
-            if (after != null && !before.isUnchecked() && !after.hasSameVmas(memory)) {
+            if (afterPreviousOrder != null && !before.isUnchecked() && !afterPreviousOrder.hasSameVmas(after)) {
                 return null;
             }
-            after = memory;
+            afterPreviousOrder = after;
         }
-        return after;
+        return afterPreviousOrder;
     }
 
     /** Applies the effects of the calls in one order. Returns null if the program may not make one of the calls. */
@@ -65,7 +68,8 @@ public record Step(List<Call> calls) {
             if (!isDefined && !ExecutorLimits.allowsUndefinedCall(memory, call)) {
                 return null;
             }
-            // With unchecked=yes a call may be undefined. We take it to change nothing, unless it is killed.
+            // With unchecked=yes a call may be undefined. We assume that it changes nothing, unless SIGKILL ends its
+            // process.
             if (isDefined || call.has(Arg.KILL)) {
                 memory = applyEffect(memory, call);
             }
@@ -73,12 +77,16 @@ public record Step(List<Call> calls) {
         return memory;
     }
 
-    /** Applies a call's effect. A killed call has the effect of an exit. */
+    /** Applies a call's effect. If the process gets SIGKILL during the call, the effect is that of an exit. */
     static Memory applyEffect(Memory memory, Call call) {
-        return (call.has(Arg.KILL) ? Processes.EXIT : call.rule()).effect().apply(memory, call);
+        Rule rule = call.has(Arg.KILL) ? Processes.EXIT : call.rule();
+        return rule.effect().apply(memory, call);
     }
 
-    /** The orders in which the calls may take effect, as lists of their indexes. For three calls: 012, 102 and 120. */
+    /**
+     * The orders in which the calls may take effect, as lists of their indexes. The calls of the second thread keep
+     * their order, and call 0 may come anywhere among them. For three calls that gives 012, 102 and 120.
+     */
     List<List<Integer>> possibleOrders() {
         List<List<Integer>> orders = new ArrayList<>();
         for (int position = 0; position < calls.size(); position++) {
@@ -86,7 +94,7 @@ public record Step(List<Call> calls) {
             for (int index = 1; index < calls.size(); index++) {
                 order.add(index);
             }
-            order.add(position, 0);
+            order.add(position, /* element= */ 0);
             orders.add(order);
         }
         return orders;

@@ -4,7 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Judges what a program has observed on a real kernel, one {@link Step} at a time. Immutable.
+ * Judges what a test program has observed on a real kernel, one {@link Step} at a time. A step is a single call, or a
+ * race: one call in a first thread, during which a second thread makes further calls. Immutable.
  *
  * <p>The oracle keeps every {@link Memory} state that explains the observations so far. For a step, it tries each state
  * with each order of the step's calls, and keeps the results that the calls' {@link Rule}s accept. If none is left, the
@@ -13,7 +14,10 @@ import java.util.List;
  * @param states the states that explain all observations so far: one, or several after a race
  */
 public record SyscallOracle(List<Memory> states) {
-    /** Above this number the states are joined into one, which can hide a violation but never reports a false one. */
+    /**
+     * If there are more states than this, they are merged into one, in which a page may have any content that it had in
+     * one of them. Merging can hide a violation, but never causes a false one.
+     */
     private static final int MAX_STATES = 4;
 
     public static SyscallOracle initial(Call setup) {
@@ -26,14 +30,15 @@ public record SyscallOracle(List<Memory> states) {
     }
 
     /**
-     * The oracle after a step that the specification defines.
+     * Returns the oracle after a step. The step must be one whose behaviour the specification predicts.
      *
      * @param seen one observation for each call of the step
      * @throws Violation if no state and no order of the calls explains them
      */
     public SyscallOracle after(Step step, List<Observation> seen) throws Violation {
         if (memory().isUnchecked()) {
-            // With unchecked=yes, only munmap.all is judged: no locked or hugetlb page may still be counted after it.
+            // A program with unchecked=yes may make calls that the specification cannot predict. So only munmap.all is
+            // judged. It unmaps everything, and returns how much locked and hugetlb memory the kernel still counts.
             if (step.first().type() == CallType.MUNMAP_ALL) {
                 Rule.requireResult(0, memory(), seen.get(0));
             }
@@ -64,9 +69,9 @@ public record SyscallOracle(List<Memory> states) {
     }
 
     /**
-     * Whether the calls of a race may pass each other, so that they take effect in one order on one page and in
-     * another order on the next. That cannot happen if one side of the race is a single access, which happens at
-     * one moment.
+     * Whether the calls of a race may take effect in one order on one page, and in another order on the next. No single
+     * state describes that outcome, so the states must be merged. It cannot happen if one of the two threads makes just
+     * one memory access, since an access happens at one moment.
      */
     private static boolean mayOrderEachPageDifferently(Step step) {
         List<Call> secondThread = step.racingCalls();
@@ -81,6 +86,7 @@ public record SyscallOracle(List<Memory> states) {
         Memory memory = before;
         for (int index : order) {
             Call call = step.calls().get(index);
+            // A call whose process gets SIGKILL reports nothing, so there is nothing to judge.
             if (!call.has(Arg.KILL)) {
                 Observation observation = new Observation(
                         seen.get(index).result(), seen.get(index).pages(), mayFail(memory, step, call));
@@ -90,14 +96,16 @@ public record SyscallOracle(List<Memory> states) {
                     throw violation.inCall(index);
                 }
             }
-            memory = WriteProtection.afterWriteFaults(Step.applyEffect(memory, call), call);
+            memory = Step.applyEffect(memory, call);
+            // If the call may have caused write faults, they may have ended userfaultfd's write protection.
+            memory = WriteProtection.afterWriteFaults(memory, call);
         }
         return memory;
     }
 
     /**
-     * Whether an access may fail although its VMA permits it: after an injected failure, under a memory limit, or in a
-     * race with a truncation. Even then it must never return wrong contents.
+     * Whether an access may fail although its VMA permits it: after an injected allocation or I/O failure, under a
+     * memory limit, or in a race with a truncation. Even then it must never return wrong contents.
      */
     private static boolean mayFail(Memory memory, Step step, Call call) {
         if (!Rule.hasNoCauseToFail(memory, call)) {

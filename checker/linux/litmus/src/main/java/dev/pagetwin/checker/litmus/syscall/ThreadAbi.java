@@ -18,7 +18,7 @@ public final class ThreadAbi {
     /** The allocation tag of the granule that {@code mte.access} uses. */
     public static final int MEMORY_TAG = 1;
 
-    /** The number of tags that fit into the deliberately short buffer of {@code mte.refusal}. */
+    /** Two requests of {@code mte.refusal} pass ptrace a buffer that is too short. It has room for this many tags. */
     public static final int SHORT_BUFFER = 5;
 
     // The results of mte.pointer.
@@ -30,9 +30,14 @@ public final class ThreadAbi {
             .definedOnlyIf((memory, call) -> MteStateResults.isObservable(call));
 
     /**
-     * {@code mte.access} makes one access under the thread's tag check mode. Two kinds of call are left undefined. If
-     * the thread allows both modes, the CPU's preferred mode decides, so the call must set that mode: we do not know
-     * the machine's own setting. And {@code amid=yes} is only for accesses by the kernel.
+     * {@code mte.access} makes one access under the thread's tag check mode. The rule has two restrictions:
+     *
+     * <ul>
+     *   <li>If the thread asks for both sync and async checks, the CPU's preferred mode decides. We do not know the
+     *       machine's own preference, so the call must set one.
+     *   <li>{@code amid=yes} puts the accessed granule in the middle of a longer buffer. That is only for accesses by
+     *       the kernel.
+     * </ul>
      */
     static final Rule ACCESS = expectingResult(
                     MteAccessResults::expected, (call, result) -> MteAccessResults.describe(result))
@@ -41,18 +46,19 @@ public final class ThreadAbi {
                     !call.has(Arg.AMID) || call.valueText(Arg.BY).startsWith("kernel"));
 
     /**
-     * {@code mte.pointer} passes a pointer to a system call. The system call must refuse exactly if the pointer
-     * is tagged and {@link #couldMakeAlias} holds.
+     * {@code mte.pointer} passes a pointer to the system call that {@code in=} names. The system call must refuse a
+     * tagged pointer if {@link #couldMakeAlias} holds, and must accept the pointer in all other cases.
      */
     static final Rule POINTER = expectingResult(
             call -> couldMakeAlias(call) && call.has(Arg.TAG) ? POINTER_REFUSED : POINTER_ACCEPTED,
             (call, result) -> (result == POINTER_REFUSED ? "a refusal by " : "success of ") + call.valueText(Arg.IN));
 
-    /** {@code mte.refusal} makes an invalid request, which must get its documented result. */
+    /** {@code mte.refusal} makes the invalid request that {@code of=} names, and must get the documented result. */
     static final Rule REFUSAL = judgingResult(ThreadAbi::judgeRefusal);
 
     /** What an access leads to. The result of {@code mte.access} has one bit for each. */
     public enum Effect {
+        /** The access takes place. */
         ACCESS,
         SEGV_MTESERR,
         SEGV_MTEAERR,
@@ -68,7 +74,10 @@ public final class ThreadAbi {
 
     private ThreadAbi() {}
 
-    /** Whether {@code mte.pointer} passes its address where a tag would give one page two addresses. */
+    /**
+     * Whether {@code mte.pointer} passes its pointer to a system call that must not ignore the tag. These calls use the
+     * pointer to place or identify a mapping, so accepting a tag would give one page two addresses.
+     */
     public static boolean couldMakeAlias(Call call) {
         return switch (call.valueText(Arg.IN)) {
             case "brk", "mmap", "mmap-hint", "mremap-to", "shmat", "shmdt", "uffd-range", "uffd-dst" -> true;
@@ -78,14 +87,15 @@ public final class ThreadAbi {
 
     /**
      * Checks the result of {@code mte.refusal}. For ptrace on a page without {@code PROT_MTE}, Linux returns EIO, while
-     * the document of 6.12 says EOPNOTSUPP. Both are accepted.
+     * the documentation of Linux 6.12 says EOPNOTSUPP. Both are accepted.
      */
     private static Memory judgeRefusal(Memory memory, Call call, Observation seen) throws Violation {
         String request = call.valueText(Arg.OF);
         if (request.endsWith("untagged") && Errno.text(seen.result()).equals("EOPNOTSUPP")) {
             return memory;
         }
-        // A kernel that announces the store-only mode in HWCAP3 must accept the request. The call then returns 1.
+        // Asking for the store-only mode is valid on a kernel that announces the mode in HWCAP3. The call returns 1 if
+        // such a kernel has accepted the request.
         if (request.equals("store-only") && seen.result() == 1) {
             return memory;
         }
@@ -104,7 +114,12 @@ public final class ThreadAbi {
         return Stream.of(effects).mapToLong(effect -> 1L << effect.ordinal()).sum();
     }
 
-    /** The rule for a call with one right result. {@code describe} puts a result that is no error into words. */
+    /**
+     * The rule for a call with one right result.
+     *
+     * @param describe puts a result of 0 or more into words. Negative results are errors, and are described alike for
+     *     all calls
+     */
     private static Rule expectingResult(ToLongFunction<Call> expectedResult, BiFunction<Call, Long, String> describe) {
         return judgingResult((memory, call, seen) -> {
             long expected = expectedResult.applyAsLong(call);

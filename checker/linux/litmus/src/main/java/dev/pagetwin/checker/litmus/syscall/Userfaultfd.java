@@ -14,6 +14,8 @@ import java.util.function.BiPredicate;
  * The {@link Rule}s of the userfaultfd calls that register a range, and that fill or move pages. A call that fills or
  * moves pages may stop at any page, and returns the number of pages that it has done. {@link WriteProtection} has the
  * calls for write protection.
+ *
+ * <p>A rule starts with its precondition. Where Linux has a choice, a {@link Page} keeps all values that it may have.
  */
 final class Userfaultfd {
     /** The page that {@code UFFDIO_COPY} copies from. */
@@ -29,11 +31,14 @@ final class Userfaultfd {
     static final Rule REGISTER = Rule.succeedingWithEffect(Userfaultfd::registrable, Userfaultfd::register)
             .definedOnlyIf(Rule.everyVma(vma -> !vma.has(Flag.GUARD)));
 
-    /** {@code UFFDIO_UNREGISTER}: accesses to the range are no longer userfaults. */
+    /** {@code UFFDIO_UNREGISTER}: accesses to the range no longer raise userfaults. */
     static final Rule UNREGISTER = Rule.succeedingWithEffect(Rule.ALWAYS, Rule.changingEachPage(Page::unregistered))
             .definedOnlyIf(REGISTERED);
 
-    /** {@code UFFDIO_COPY}: new pages with the source's data and tags 0 ({@code mfill_atomic}). */
+    /**
+     * {@code UFFDIO_COPY} creates pages with the source's data and with tags 0 ({@code mfill_atomic}). With
+     * {@code wp=yes} it also write-protects them, so the range must be registered in wp mode.
+     */
     static final Rule COPY = Rule.checkingObservation(
             (memory, call) -> memory.allVmasMatch(
                     call.range(), vma -> call.has(Arg.WP) ? vma.has(Flag.UFFD_WP) : vma.hasUserfaultfd()),
@@ -43,7 +48,9 @@ final class Userfaultfd {
     static final Rule ZERO = Rule.checkingObservation(
             REGISTERED, forEachPageDone((memory, call, i) -> fill(memory, call, i, Content.ZERO)));
 
-    /** {@code UFFDIO_CONTINUE} only maps what the file has. */
+    /**
+     * {@code UFFDIO_CONTINUE} only maps pages that the file already has. So no content changes, whatever it returns.
+     */
     static final Rule CONTINUE =
             Rule.checkingObservation(Rule.everyVma(vma -> vma.has(Flag.UFFD_MINOR)), Rule.ANY_RESULT);
 
@@ -57,7 +64,7 @@ final class Userfaultfd {
         Memory apply(Memory memory, Call call, int i) throws Violation;
     }
 
-    /** Builds a judge that applies {@code change} to as many pages as the call has returned. */
+    /** Builds the check of a call that returns the number of pages done. It applies {@code change} to each of them. */
     private static Rule.Judge forEachPageDone(PageChange change) {
         return (before, call, seen) -> {
             if (seen.result() > call.len()) {
@@ -71,12 +78,15 @@ final class Userfaultfd {
         };
     }
 
+    /** Whether every VMA of the range can be registered in the call's mode. */
     private static boolean registrable(Memory memory, Call call) {
-        boolean mayReplaceWp = call.has(Arg.ENDS_WP) || call.valueText(Arg.MODE).contains("wp");
+        // Some kernels refuse to take a VMA out of wp mode. So a call on such a VMA must keep that mode, or say with
+        // ends-wp=yes that it ends the mode on purpose.
+        boolean mayRegisterWpVma = call.has(Arg.ENDS_WP) || call.valueText(Arg.MODE).contains("wp");
         boolean needsFile = call.is(Arg.MODE, "minor");
         return memory.allVmasMatch(call.range(), vma -> {
             boolean isSupported = vma.mapped() && !vma.has(Flag.DROPPABLE) && !memory.mapsDiskFile(vma);
-            return isSupported && (mayReplaceWp || !vma.has(Flag.UFFD_WP)) && (vma.fileBacked() || !needsFile);
+            return isSupported && (mayRegisterWpVma || !vma.has(Flag.UFFD_WP)) && (vma.fileBacked() || !needsFile);
         });
     }
 
@@ -119,13 +129,13 @@ final class Userfaultfd {
     }
 
     /**
-     * Throws if the page certainly existed already, since the call should then have failed with EEXIST. A private
-     * mapping that still sees the file counts as empty, and so does a page of zeros.
+     * Throws if the page certainly existed already, since the call should then have failed with EEXIST. Two kinds of
+     * page may be empty: a page of zeros, and a page of a private file mapping that has no private copy yet.
      */
     private static void requireEmpty(Memory memory, Range pageRange, int i) throws Violation {
         Page page = memory.page(pageRange);
-        boolean seesFile = !page.vma().shared() && Sets.any(page.values(), PageValue::showsFile);
-        if (!seesFile && !Faults.mayBeMissing(memory, page)) {
+        boolean mayLackPrivateCopy = !page.vma().shared() && Sets.any(page.values(), PageValue::showsFile);
+        if (!mayLackPrivateCopy && !Faults.mayBeMissing(memory, page)) {
             // The call should have stopped after i pages, and has done at least one more.
             throw new Violation(
                     new Violation.Mismatch(

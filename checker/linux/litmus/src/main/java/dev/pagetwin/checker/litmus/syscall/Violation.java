@@ -2,7 +2,7 @@ package dev.pagetwin.checker.litmus.syscall;
 
 import java.util.List;
 
-/** An observation that the specification does not allow. */
+/** Thrown when a call of a test program observes something on a real kernel that the specification does not allow. */
 public final class Violation extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -14,13 +14,16 @@ public final class Violation extends Exception {
         WRONG_TAGS,
         WRONG_FAULT,
         WRONG_RESULT,
+        /** The process's count of locked pages, {@code VmLck}, is wrong. */
         WRONG_VMLCK
     }
 
     /**
-     * The observed number that is wrong: a data byte, a tag, the ordinal of a fault, or a result.
+     * Where an observation is wrong, and how.
      *
      * @param page counted from the first page that the call names
+     * @param found the wrong number: a data byte, a tag, the ordinal of a fault, or a result, as {@code kind} says
+     * @param allowed the numbers that would have been right
      */
     public record Mismatch(Kind kind, int page, int granule, long found, List<Long> allowed) {
         /** The observed fault, for a mismatch of the kind {@code WRONG_FAULT}. */
@@ -64,6 +67,7 @@ public final class Violation extends Exception {
         };
     }
 
+    /** This violation, attributed to the call with this index. See {@link #call()}. */
     public Violation inCall(int index) {
         return new Violation(mismatch, getMessage(), index);
     }
@@ -72,7 +76,10 @@ public final class Violation extends Exception {
         return mismatch;
     }
 
-    /** Which call of the step observed it, from 0. */
+    /**
+     * The index, from 0, of the call that made the wrong observation. It counts within the calls that were judged
+     * together: those of one race, or those of a program whose runs on two kernels are compared.
+     */
     public int call() {
         return call;
     }

@@ -14,9 +14,12 @@ import java.util.stream.LongStream;
 /**
  * The {@link Rule}s of userfaultfd's write protection ({@code userfaultfd.rst}).
  *
- * <p>The protection lasts for as long as the page's contents do, even if they are zeros. A write to a protected page is
- * a userfault. In asynchronous mode the write takes place instead, and ends the protection. The specification does not
- * know whether a page of zeros or of the file has a PTE, so several rules allow both.
+ * <p>The protection lasts for as long as the page's contents do, even if they are zeros. A write to a protected page
+ * raises a userfault. In asynchronous mode the write takes place instead, and ends the protection.
+ *
+ * <p>A {@link Page} has a set of possible <em>values</em>, each with a content and a write-protect bit. The set may
+ * hold both a protected and an unprotected value. That is because a page of zeros, or a page of the file, may have an
+ * empty PTE, and some calls skip empty PTEs. The specification does not know which PTEs are empty.
  */
 final class WriteProtection {
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.everyVma(vma -> vma.has(Flag.UFFD_WP));
@@ -25,22 +28,22 @@ final class WriteProtection {
     static final Rule PROTECT = Rule.succeedingWithEffect(
             REGISTERED,
             (memory, call) -> memory.withEachPageChanged(
-                    call.range(), page -> protect(page, call.has(Arg.WP), skipsEmpty(memory, page))));
+                    call.range(), page -> protect(page, /* on= */ call.has(Arg.WP), skipsEmpty(memory, page))));
 
     /**
      * {@code PM_SCAN_WP_MATCHING}, which protects the written pages again and returns their number. Kernel releases
      * differ in whether an empty PTE counts as a written page.
      */
     static final Rule SCAN = new Rule(
-                    REGISTERED,
-                    Rule.ALWAYS,
-                    WriteProtection::judgeScan,
-                    Rule.changingEachPage(page -> protect(page, /* on= */ true, /* skipsEmpty= */ true)))
+                    /* precondition= */ REGISTERED,
+                    /* limit= */ Rule.ALWAYS,
+                    /* judge= */ WriteProtection::judgeScan,
+                    /* effect= */ Rule.changingEachPage(page -> protect(page, /* on= */ true, /* skipsEmpty= */ true)))
             .withPrecondition((memory, call) -> isAsync(memory));
 
     /**
-     * Counts the pages with pagemap's uffd-wp bit. The count can reveal whether pages of zeros had PTEs when they were
-     * protected, and so whether the protection took effect.
+     * Counts the pages that have the uffd-wp bit in pagemap. Where the specification does not know whether a page is
+     * protected, the count can settle that.
      */
     static final Rule COUNT =
             Rule.checkingObservation(REGISTERED, WriteProtection::judgeCount).definedOnlyIf(Rule::hasNoInjectedFailure);
@@ -52,14 +55,20 @@ final class WriteProtection {
         return memory.setup().is(Arg.TRACKING, "async");
     }
 
-    /** The values that a page can have had, given that a write to it has succeeded. They are no longer protected. */
+    /**
+     * The values of a page with which a write can succeed. In asynchronous mode these are all values, and they lose
+     * their protection. Otherwise they are only the unprotected values.
+     */
     static Set<PageValue> valuesAllowingWrite(Memory memory, Page page) {
         return isAsync(memory)
                 ? Sets.map(page.valuesAfterPossibleReclaim(), value -> value.withWriteProtection(false))
                 : Sets.filter(page.valuesAfterPossibleReclaim(), value -> !value.writeProtected());
     }
 
-    /** In asynchronous mode a write fault ends the protection, even if no write follows. */
+    /**
+     * The state after the write faults that a call may have caused. In asynchronous mode a write fault ends the
+     * protection, even if no write follows. So each page that may have faulted may now be unprotected.
+     */
     static Memory afterWriteFaults(Memory memory, Call call) {
         if (!isAsync(memory) || !memory.isAlive(call.mm()) || !call.type().takes(Arg.VA)) {
             return memory;
@@ -74,22 +83,25 @@ final class WriteProtection {
     private static boolean mayFaultForWrite(Call call, Vma vma) {
         return switch (call.type()) {
             case POPULATE_WRITE, MLOCK, STG, PTRACE_POKE, GUEST_STG, GUEST_POKE -> true;
+            // mprotect populates a locked VMA.
             case MPROTECT -> vma.has(Flag.LOCKED);
+            // A futex operation looks its page up for writing.
             case INSPECT -> call.is(Arg.WALK, "futex");
+            // Any call that writes data to an address.
             default -> call.type().takes(Arg.VA) && call.type().takes(Arg.DATA);
         };
     }
 
     /**
-     * Whether {@code UFFDIO_WRITEPROTECT} skips the page if its PTE is empty, as it does for anonymous memory by
-     * default.
+     * Whether {@code UFFDIO_WRITEPROTECT} skips the page if its PTE is empty. It does so for anonymous memory, unless
+     * the setting {@code tracking=} enables {@code UFFD_FEATURE_WP_UNPOPULATED} or asynchronous mode.
      */
     private static boolean skipsEmpty(Memory memory, Page page) {
         return page.vma().anonymous() && !memory.setup().has(Arg.TRACKING);
     }
 
     /**
-     * Sets or clears the protection. If empty PTEs are skipped and the page may have one, it may also stay unprotected.
+     * Sets or clears the protection. With {@code skipsEmpty}, a page whose PTE may be empty may also stay unprotected.
      */
     private static Page protect(Page page, boolean on, boolean skipsEmpty) {
         Page changed =
@@ -100,9 +112,10 @@ final class WriteProtection {
     }
 
     /**
-     * Checks the number of protected pages. For some pages the specification allows both states. If the kernel reports
-     * the least possible number, all these pages must be unprotected. If it reports the greatest, they must all be
-     * protected. In both cases the returned memory keeps only that state.
+     * Checks the number of protected pages. Some pages are undecided: they may or may not be protected. For example,
+     * with 2 protected and 3 undecided pages, the kernel must report 2 to 5. If it reports 2, the undecided pages are
+     * all unprotected, and if it reports 5, they are all protected. The returned state records that. A report of 3 or 4
+     * leaves them undecided.
      */
     private static Memory judgeCount(Memory memory, Call call, Observation seen) throws Violation {
         long min = call.len() - pagesThatMayBe(/* writeProtected= */ false, memory, call.range());
@@ -120,10 +133,11 @@ final class WriteProtection {
                     "write-protected pages: found " + Errno.text(found) + ", expected " + min
                             + (min < max ? " to " + max : ""));
         }
-        boolean allProtected = found == max;
+        boolean undecidedAreProtected = found == max;
         return memory.withEachPageChanged(call.range(), page -> {
-            Set<PageValue> remaining =
-                    Sets.filter(page.valuesAfterPossibleReclaim(), value -> value.writeProtected() == allProtected);
+            Set<PageValue> remaining = Sets.filter(
+                    page.valuesAfterPossibleReclaim(), value -> value.writeProtected() == undecidedAreProtected);
+            // If no value remains, the page was already known to be in the other state, and stays as it is.
             return remaining.isEmpty() ? page : new Page(page.vma(), remaining);
         });
     }

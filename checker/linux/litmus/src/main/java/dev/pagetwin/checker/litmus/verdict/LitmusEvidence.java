@@ -16,25 +16,32 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * What the runs of a litmus test have shown, before {@link LitmusVerdicts} turns it into PASS, FAIL, SKIP or
- * INCONCLUSIVE. There are three kinds of evidence:
+ * INCONCLUSIVE.
+ *
+ * <p>A litmus test is a short list of calls, which runs on a real kernel or on a design in pagetwin's model. The test
+ * has one <em>case</em> for each choice of values for its variables. A run reports <em>facts</em>, such as the tag that
+ * call 5 has read, and together they are the run's <em>outcome</em>. A <em>claim</em> is an assertion about the
+ * outcomes, such as {@code require 5:tag=1}. There are three kinds of evidence:
  *
  * <ul>
- *   <li>{@link OpenClaim}: one assertion of the test, such as {@code require 5:tag=1}, that is not met.
+ *   <li>{@link OpenClaim}: one claim that does not hold, or cannot be judged.
  *   <li>{@link Outcomes}: a whole test on one design or kernel.
  *   <li>{@link JointOutcomes}: a test on several designs or kernels, side by side.
  * </ul>
  *
- * <p>A result is <em>beyond the model</em> if it is inconclusive only because pagetwin's model is limited. Results with
- * equal signatures are counted as one failure.
+ * <p>A result is <em>beyond the model</em> if it is inconclusive only because pagetwin's model is limited.
  */
 public sealed interface LitmusEvidence {
     /** The name of the result in reports. */
     String test();
 
-    /** The observation, in one line. */
+    /** What the runs have shown, in one line. */
     String message();
 
-    /** Adds the signature and the further lines of this evidence to its result. */
+    /**
+     * Returns the result with the details of this evidence added, such as a table or a signature. A signature is a text
+     * that identifies a failure: results with equal signatures count as one failure.
+     */
     TestResult addDetails(TestResult result);
 
     /** A claim that does not hold, or cannot be judged. */
@@ -63,10 +70,10 @@ public sealed interface LitmusEvidence {
     }
 
     /**
-     * The limits that the model has met in a test.
+     * What pagetwin's model could not do in a test.
      *
-     * @param whyRunsWereLeftOut says which runs were not made, or is null
-     * @param factsMissingFromModel the facts that the test asks for, and that no run knows
+     * @param whyRunsWereLeftOut says which runs were not made, and why; null if all were made
+     * @param factsMissingFromModel the facts that the test asks for, but that the model reports in no run
      * @param caveats remarks on what was left untested, which the message of a PASS must include
      */
     record ModelLimits(@Nullable String whyRunsWereLeftOut, List<String> factsMissingFromModel, List<String> caveats) {
@@ -75,8 +82,10 @@ public sealed interface LitmusEvidence {
     }
 
     /**
-     * A whole test on one design or kernel, in which no run has failed a check.
+     * A whole test on one design or kernel. No run has failed pagetwin's own checks, such as that no tag is lost, but
+     * the test's claims may still fail.
      *
+     * @param table the outcomes of each case
      * @param openClaims the result of each {@link OpenClaim}
      * @param runs the number of runs in the table
      */
@@ -127,13 +136,14 @@ public sealed interface LitmusEvidence {
         }
 
         /**
-         * Whether the test is skipped because the model lacks a fact. A test whose claims all hold is not skipped: no
-         * claim needs the missing fact then, and only a {@code show} line asks for it.
+         * Whether the test is skipped because the model lacks a fact. A test can also ask for a fact just to print it.
+         * So if the test has claims and they all hold, the missing fact does not matter, and the test is not skipped.
          */
         boolean isSkippedForMissingFact() {
-            boolean claimsHold = openClaims.isEmpty()
+            // An "assume" claim only states the situation that the test wants to reach, so it is not enough on its own.
+            boolean hasClaimsAndAllHold = openClaims.isEmpty()
                     && table.test().claims().stream().anyMatch(claim -> claim.kind() != Claim.Kind.ASSUME);
-            return !limits.factsMissingFromModel.isEmpty() && !claimsHold;
+            return !limits.factsMissingFromModel.isEmpty() && !hasClaimsAndAllHold;
         }
 
         /** The message of a test that is neither failed nor inconclusive. */
@@ -156,7 +166,10 @@ public sealed interface LitmusEvidence {
                     + Phrases.count(table.test().cases().size(), "case");
         }
 
-        /** Gives the test the signature and HTML report of its first failed claim, so both count as one failure. */
+        /**
+         * Copies the signature and the HTML report of the first failed claim to the test's result. The test and that
+         * claim then count as one failure.
+         */
         @Override
         public TestResult addDetails(TestResult result) {
             TestResult claim = failedClaim().orElse(null);
@@ -197,8 +210,8 @@ public sealed interface LitmusEvidence {
         }
 
         /**
-         * Joins the headings of the columns whose result for this test matches {@code verdict}. Empty if no column
-         * matches.
+         * The headings of the columns in which the test as a whole has such a verdict, joined with commas. Empty if
+         * there is no such column.
          */
         private Optional<String> headingsWhere(Predicate<TestResult> verdict) {
             return columns.stream()

@@ -17,11 +17,19 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Turns {@link LitmusEvidence} into verdicts, for the command line and for JUnit. The first row that matches decides,
- * and the last row of each kind has no condition. {@code checker/linux/docs/verdicts.md} shows the same rows.
+ * Turns the {@link LitmusEvidence} from a litmus test into verdicts, for the command line and for JUnit.
+ *
+ * <p>A litmus test is a short list of calls, which runs on a real kernel or on pagetwin's model. The test has one
+ * <em>case</em> for each choice of values for its variables. A run reports <em>facts</em>, such as a tag that was read,
+ * and together they are the run's <em>outcome</em>. A <em>claim</em> is an assertion about the outcomes.
+ *
+ * <p>Each row of the table reads {@code when(kind of evidence, condition in words, condition).then(verdict, reason)}.
+ * The first row that matches decides. {@code thenBeyondModel} gives INCONCLUSIVE, and blames the limits of the model.
+ * The manual prints the same rows, in {@code checker/linux/docs/verdicts.md}.
  */
 public final class LitmusVerdicts {
     static final List<VerdictRow> ROWS = List.of(
+            // ---- One claim that does not hold, or cannot be judged. "It" in these rows is the claim.
             when(
                             OpenClaim.class,
                             "its cases were skipped, or the model lacks its fact",
@@ -29,16 +37,21 @@ public final class LitmusVerdicts {
                     .then(SKIP, "A kernel may answer it."),
             when(OpenClaim.class, "a fact or a run is unknown", causedBy(Cause.FACT_UNKNOWN, Cause.RUNS_MISSING))
                     .thenBeyondModel("What was not read is unknown."),
+            // An assumption is a claim that states the situation which the test wants to reach.
             when(OpenClaim.class, "it is an assumption", claim -> claim.unmet().isAssumption())
                     .then(INCONCLUSIVE, "The test has not reached its state."),
+            // The base is the kernel without the patch under test.
             when(OpenClaim.class, "the base breaks it too", causedBy(Cause.BROKEN_ON_BASE_TOO))
                     .then(INCONCLUSIVE, "Nothing shows that the patch is the cause."),
+            // Either the claim wants some outcome to occur, but calls that might have produced it could not run. Or the
+            // claim breaks only where the model is known to forbid an outcome that real kernels show (a gap).
             when(
                             OpenClaim.class,
                             "a left-out call or a gap of the model may explain it",
                             causedBy(Cause.WITNESS_LEFT_OUT, Cause.BROKEN_IN_GAP))
                     .thenBeyondModel("It may hold on Linux."),
             otherwise(OpenClaim.class).then(FAIL, "The outcomes break it."),
+            // ---- A whole test on one design or kernel.
             when(Outcomes.class, "a claim fails", test -> test.failedClaim().isPresent())
                     .then(FAIL, "The test and its claim count as one failure."),
             when(
@@ -57,6 +70,7 @@ public final class LitmusVerdicts {
                             Outcomes::isSkippedForMissingFact)
                     .then(SKIP, "A kernel may answer it."),
             otherwise(Outcomes.class).then(PASS, "No run has failed, and the claims hold."),
+            // ---- A test on several designs or kernels, shown as a table with a column for each.
             when(
                             JointOutcomes.class,
                             "a column fails",
@@ -83,7 +97,7 @@ public final class LitmusVerdicts {
 
     private LitmusVerdicts() {}
 
-    /** Returns the result of one observation. */
+    /** Returns the test result for this evidence, with the verdict of the first row that matches. */
     public static TestResult judge(LitmusEvidence evidence) {
         return evidence.addDetails(VerdictRow.matching(ROWS, evidence).result(evidence.test(), evidence.message()));
     }

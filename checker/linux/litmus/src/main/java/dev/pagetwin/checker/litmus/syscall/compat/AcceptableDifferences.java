@@ -17,18 +17,20 @@ import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.List;
 
 /**
- * Tells {@link Compatibility} whether a difference between a patched kernel and its unpatched base comes from a
- * free choice of the kernel. The most common choice is whether a page of zeros is populated, which decides
- * whether an access to a range that is registered with userfaultfd raises a userfault.
+ * Tells {@link Compatibility} whether a call may behave differently on a patched kernel than on the unpatched kernel,
+ * the <em>base</em>. A difference is acceptable if it comes from a free choice of the kernel. For example, the kernel
+ * may or may not populate a page of zeros. If that page is registered with userfaultfd, the choice decides whether an
+ * access raises a userfault.
  *
- * <p>A userfault raises SIGBUS, unless the program's setup has {@code handler=}, a thread that resolves such
- * faults. In all methods, {@code program} ends with the call in which the kernels differ.
+ * <p>A test program sees a userfault as SIGBUS, unless it has the setting {@code handler=}. That setting starts a
+ * thread, the <em>handler</em>, which resolves userfaults. In all methods, {@code program} ends with the call in which
+ * the kernels differ, and {@code difference.found()} is the value on the patched kernel.
  */
 final class AcceptableDifferences {
     private enum SpecificationAnswer {
         ALLOWS_RUN,
         REJECTS_LAST_CALL,
-        /** The program has an undefined call, or the specification rejects a call before the last. */
+        /** The specification cannot predict one of the calls, or it rejects a call before the last. */
         CANNOT_JUDGE
     }
 
@@ -62,12 +64,12 @@ final class AcceptableDifferences {
      *       example, userfaultfd returns EEXIST if the kernel has chosen to populate a page of zeros.
      * </ul>
      */
-    private static boolean allowsResult(Program program, Call call, Mismatch result) {
-        boolean isNewError = Compatibility.baseValue(result) >= 0 && result.found() < 0;
+    private static boolean allowsResult(Program program, Call call, Mismatch difference) {
+        boolean isNewError = Compatibility.baseValue(difference) >= 0 && difference.found() < 0;
         if (!isNewError) {
-            return !Compatibility.isShortRead(call, result);
+            return !Compatibility.isShortRead(call, difference);
         }
-        return acceptableErrors(program, call).contains(Errno.text(result.found()));
+        return acceptableErrors(program, call).contains(Errno.text(difference.found()));
     }
 
     /** The errors that a call may return on the patched kernel although it has succeeded on the base. */
@@ -75,7 +77,8 @@ final class AcceptableDifferences {
         return switch (call.type()) {
             case UFFD_COPY, UFFD_ZERO, UFFD_POISON -> List.of("EEXIST", "EAGAIN");
             // A child process (mm is not 0) inherits its parent's registration, and gets EBUSY if it registers again.
-            // The handler may have ended that registration after a fault, but which pages fault is the kernel's choice.
+            // The handler may end the inherited registration when a page faults, and which pages fault is the kernel's
+            // choice. So the child may get EBUSY on only one of the kernels.
             case UFFD_REGISTER -> program.setup().has(Arg.HANDLER) && call.mm() != 0 ? List.of("EBUSY") : List.of();
             case UFFD_MOVE -> List.of("EEXIST", "EAGAIN", "EBUSY");
             case UFFD_CONTINUE -> List.of("EEXIST", "EAGAIN", "EFAULT");
@@ -94,26 +97,27 @@ final class AcceptableDifferences {
     /**
      * Whether a different fault, data or tag in the program's last call is acceptable. It is if the access has failed
      * on the base, or if the specification allows the patched kernel's whole run. Where the specification cannot judge
-     * the run, only {@link #dependsOnZeroPage} excuses the difference.
+     * the run, the difference is acceptable only if {@link #isExplainedByFreeChoice} says so.
      */
     private static boolean allowsAccess(
             Program program, List<Observation> patched, Observation.Access onBase, Mismatch difference) {
         if (onBase.fault() != Fault.NONE) {
             return true;
         }
-        // The specification has no userfault handler, and expects SIGBUS instead. So with a handler, two cases are
-        // decided here: a difference that a page of zeros explains is acceptable, and any other difference in faults is
-        // not. The specification judges the remaining differences in data and tags below.
+        // The specification knows no handler, and expects SIGBUS instead. So it cannot judge the faults of a program
+        // with a handler, nor the data that the handler fills in.
         if (program.setup().has(Arg.HANDLER)) {
-            boolean explainedByZeroPage = dependsOnZeroPage(program, onBase, difference);
-            if (explainedByZeroPage || difference.kind() == Kind.WRONG_FAULT) {
-                return explainedByZeroPage;
+            if (isExplainedByFreeChoice(program, onBase, difference)) {
+                return true;
+            }
+            if (difference.kind() == Kind.WRONG_FAULT) {
+                return false;
             }
         }
         return switch (replayOnSpecification(program, patched)) {
             case ALLOWS_RUN -> true;
             case REJECTS_LAST_CALL -> false;
-            case CANNOT_JUDGE -> dependsOnZeroPage(program, onBase, difference);
+            case CANNOT_JUDGE -> isExplainedByFreeChoice(program, onBase, difference);
         };
     }
 
@@ -144,7 +148,7 @@ final class AcceptableDifferences {
      * after {@code MADV_FREE} or in a droppable mapping. A kernel may also populate a page with zeros where the other
      * kernel leaves the page unmapped.
      */
-    private static boolean dependsOnZeroPage(Program program, Observation.Access onBase, Mismatch difference) {
+    private static boolean isExplainedByFreeChoice(Program program, Observation.Access onBase, Mismatch difference) {
         Call last = lastCall(program);
         // A call without an address has no page to look at.
         if (!last.type().takes(Arg.VA)) {
@@ -162,8 +166,8 @@ final class AcceptableDifferences {
     /** Whether a free choice explains that the patched kernel has faulted on a page that the base could access. */
     private static boolean explainsNewFault(
             Program program, Range page, Observation.Access onBase, Fault fault, boolean mayBeDiscarded) {
-        // A userfault is acceptable if the kernel was free to leave the page unmapped. With minor faults, that is so
-        // for any page of the file.
+        // A userfault is acceptable if the kernel was free to leave the page unmapped. In a range that is registered
+        // for minor faults, the kernel may leave any page of the file unmapped.
         boolean mayBeUnmapped = mayBeDiscarded
                 || onBase.content().equals(Content.ZERO)
                 || AffectedPages.mayHaveAffected(program, page, call -> call.is(Arg.MODE, "minor"));
@@ -185,7 +189,7 @@ final class AcceptableDifferences {
         boolean readsHandlersData = program.setup().has(Arg.HANDLER) && valuesRead.contains((long) Content.COPIED);
         boolean readsZero = valuesRead.contains(0L);
         if (mayBeDiscarded) {
-            // One kernel has discarded the page, and the other may have kept any data.
+            // One kernel has discarded the page, and reads zero or the handler's byte. The other may read anything.
             return readsHandlersData || readsZero;
         }
         // One kernel has populated a page of zeros, and the other has left it to the handler.

@@ -19,13 +19,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * on the unpatched kernel, the <em>base</em>. A call that works on the base must not raise a signal, return an
  * error, or read other data or tags. Nor may a call accept a tagged address that the base refuses.
  *
- * <p>Some differences are the kernel's free choice, such as whether a page of zeros is populated. {@link
- * AcceptableDifferences} lists those. A difference is described by a {@link Mismatch}, whose found value is the patched
- * kernel's, and whose only allowed value is the base's.
+ * <p>A {@link Mismatch} describes a difference: {@code found()} is the value on the patched kernel, and
+ * {@link #baseValue} gives the value on the base. Some differences are the kernel's free choice, such as whether a page
+ * of zeros is populated. {@link AcceptableDifferences} lists those.
  *
- * <p>{@code MADV_HWPOISON} simulates a hardware error in a page frame, which is then <em>poisoned</em>. {@link
- * MemoryFailure} has two rules for such a page. One excuses a difference: the patched kernel may report the page as
- * lost although the base has kept it. The other finds a regression: a process must not read the poisoned frame.
+ * <p>{@code MADV_HWPOISON} simulates a hardware error in a page frame, which is then <em>poisoned</em>. The patched
+ * kernel may report such a page as lost although the base has kept it. But it must not let a process read the poisoned
+ * frame. {@link MemoryFailure} checks both.
  */
 public final class Compatibility {
     /**
@@ -58,15 +58,16 @@ public final class Compatibility {
     }
 
     /**
-     * Compares two runs of a program up to their first difference. If that difference is acceptable, the two kernels
-     * are in different states, so later differences prove nothing.
+     * Returns the regression that the two runs of a program show, or null if they show none.
      *
-     * <p>One later difference is a regression all the same: an access to a poisoned page gets SIGBUS or an error on the
-     * base, but the patched kernel lets it read the corrupt data.
+     * <p>Normally only the first difference counts. If that difference is acceptable, the two kernels are in different
+     * states afterwards, so later differences prove nothing. There is one exception: an access to a poisoned page gets
+     * SIGBUS or an error on the base, but reads the corrupt data on the patched kernel. That is always a regression.
      *
      * @param base what each completed call has observed on the base: its result, and the data and tags that it has
      *     read. Whatever a call does not read is 0
-     * @return the regression, with its call counted from 0 and the base's value as the allowed one; or null
+     * @param patched the same for the patched kernel
+     * @return a violation whose {@code call()} is the index of the call in the program; or null
      */
     public static @Nullable Violation regression(Program program, List<Observation> base, List<Observation> patched) {
         int callCount = Math.min(comparableCalls(program), Math.min(base.size(), patched.size()));
@@ -98,8 +99,8 @@ public final class Compatibility {
                 continue;
             }
             Program upToCall = program.firstCalls(i + 1);
-            // The specification may have to replay the patched kernel's run, so that run is passed whole. Of the base,
-            // only this call's observation is needed.
+            // isAcceptable needs only this call's observation on the base. It needs the patched kernel's whole run,
+            // because it may let the specification judge that run.
             Observation thisCallOnBase = base.get(i);
             if (AcceptableDifferences.isAcceptable(upToCall, thisCallOnBase, patched, difference)
                     || MemoryFailure.isReportedLoss(upToCall, call, difference)) {
@@ -161,9 +162,9 @@ public final class Compatibility {
     }
 
     /**
-     * Describes a regression for the report. The texts can say that the base had no error and no fault, because {@link
-     * AcceptableDifferences} has accepted every difference in which the base had one. It has also accepted every pair
-     * of successful results, apart from a short read.
+     * Describes a regression for the report. A wrong result here is always a short read of pagemap, or an error where
+     * the base succeeds. A wrong fault is always one that the base did not have. {@link AcceptableDifferences} has
+     * accepted all other differences in results and faults.
      */
     private static String message(Call call, Mismatch difference) {
         if (isShortRead(call, difference)) {

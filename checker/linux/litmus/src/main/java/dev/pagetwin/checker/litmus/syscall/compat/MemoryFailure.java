@@ -18,12 +18,16 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * How a patched kernel may differ from its base after {@code MADV_HWPOISON}. A page survives only if it has a clean
- * copy in swap or in its file, and whether to keep one is the kernel's choice. So either kernel may lose a page that
- * the other keeps. But it must report the loss, and must not let a process read the poisoned frame. Source:
- * {@code memory_failure}.
+ * Says how a patched kernel may differ from the unpatched kernel, the <em>base</em>, after {@code MADV_HWPOISON}
+ * ({@code memory_failure}).
  *
- * <p>An injected failure leaves the bytes intact, so a load from a poisoned frame reports them as {@link Content#TORN}.
+ * <p>A poisoned page survives only if it has a clean copy in swap or in its file. Whether such a copy exists is the
+ * kernel's choice, so either kernel may lose a page that the other keeps. But a kernel must report the loss, and must
+ * not let a process read the poisoned frame.
+ *
+ * <p>{@code MADV_HWPOISON} only simulates a hardware error, and leaves the bytes intact. So the test program checks the
+ * frame's flags after a load. If the frame is poisoned, the program reports the special value {@link Content#TORN} in
+ * place of the data.
  */
 final class MemoryFailure {
     /** The errors with which a system call reports a lost page. */
@@ -46,15 +50,18 @@ final class MemoryFailure {
         };
     }
 
+    /** Whether an {@code MADV_HWPOISON} of the program may have hit one of these pages. */
     static boolean isPoisoned(Program program, Range pages) {
         return AffectedPages.mayHaveAffected(program, pages, call -> call.type() == CallType.HWPOISON);
     }
 
     /**
-     * The first read of a poisoned frame whose loss the base reports. No earlier difference excuses it, not even that
-     * the patched kernel has refused to handle the failure.
+     * Finds the first access that reads a poisoned frame on the patched kernel, while the base reports the page as
+     * lost. That is a regression even if the two runs have differed earlier, for example because {@code MADV_HWPOISON}
+     * itself has failed on the patched kernel.
      *
      * @param calls how many calls to compare
+     * @return the violation, or null if there is no such access
      */
     static @Nullable Violation silentRead(
             Program program, List<Observation> base, List<Observation> patched, int calls) {
@@ -71,8 +78,8 @@ final class MemoryFailure {
                             Kind.WRONG_FAULT,
                             page,
                             /* granule= */ 0,
-                            Fault.NONE.ordinal(),
-                            List.of((long) onBase.ordinal()));
+                            /* found= */ Fault.NONE.ordinal(),
+                            /* allowed= */ List.of((long) onBase.ordinal()));
                     String message = "page " + (call.va() + page) + ": read a poisoned frame, and got "
                             + Violation.text(onBase) + " on the base";
                     return new Violation(fault, message).inCall(i);
@@ -86,6 +93,7 @@ final class MemoryFailure {
         return fault == Fault.SIGBUS || fault == Fault.ERROR;
     }
 
+    /** Whether the access has succeeded, and has read a poisoned frame. */
     private static boolean isCorrupt(Access access, Call call) {
         return access.fault() == Fault.NONE
                 && access.content().get(Content.Field.DATA, call.get(Arg.GRANULE)) == Content.TORN;

@@ -7,16 +7,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The data and tags of one page: for each granule, the byte that fills it and its tag. Immutable.
  *
- * <p>A 4K page has 256 granules. Of a larger page, programs use 256 that are spread evenly, the first and last
- * included.
+ * <p>A granule is the 16 bytes that share one tag, so a 4K page has 256 granules. In a larger page, test programs use
+ * only 256 of the granules. These are spread evenly, and include the first and the last.
  */
 public final class Content {
     public static final int GRANULES = 256;
+    /** The number of different tags. */
     public static final int TAGS = 16;
 
     /**
-     * The data of a granule that holds a mix of bytes, or that lies in a poisoned frame. No program writes this
-     * value.
+     * The data that is reported for a granule whose bytes are not all from one write, or whose page frame is marked
+     * with a hardware error (hwpoison). No program writes this value.
      */
     public static final int TORN = 255;
 
@@ -26,7 +27,10 @@ public final class Content {
     /** The byte that fills the source of {@code UFFDIO_COPY}. */
     public static final int COPIED = 200;
 
-    /** Data from this value on stands for pseudo-random bytes, which differ by granule and do not compress. */
+    /**
+     * A data value of this or more does not fill the granule with one byte. It stands for pseudo-random bytes, which
+     * differ from granule to granule and do not compress.
+     */
     public static final int NOISE = 201;
 
     /** A new page: data 0 and tags 0. */
@@ -41,13 +45,14 @@ public final class Content {
     /** The data byte of each granule, followed by the tag of each granule. */
     private final byte[] bytes;
 
+    /** The cached hash code, or 0 if it is not computed yet. */
     private int hash;
 
     private Content(byte[] bytes) {
         this.bytes = bytes;
     }
 
-    /** From 256 data bytes followed by 256 tags. */
+    /** Reads 256 data bytes followed by 256 tags, starting at the index {@code from}. */
     public static Content of(byte[] bytes, int from) {
         return new Content(Arrays.copyOfRange(bytes, from, from + 2 * GRANULES));
     }
@@ -56,7 +61,11 @@ public final class Content {
         return Byte.toUnsignedInt(bytes[field.ordinal() * GRANULES + granule]);
     }
 
-    /** This content with new values in {@code count} granules; {@code value} takes the number of a granule. */
+    /**
+     * This content with new data or new tags in {@code count} granules, from the granule {@code first} on.
+     *
+     * @param value gives the new data byte or tag for the number of a granule
+     */
     public Content with(Field field, int first, int count, IntUnaryOperator value) {
         byte[] changed = bytes.clone();
         for (int granule = first; granule < first + count; granule++) {

@@ -1,16 +1,17 @@
 package dev.pagetwin.checker.litmus.syscall.page;
 
 /**
- * The attributes of the VMA at one page. Where VMAs split and merge is the kernel's choice, so it is not recorded.
+ * The attributes that one page of a process has from its VMA, in the system call specification. The specification keeps
+ * them for each page, and does not record where VMAs begin and end, since that is the kernel's choice.
  *
  * @param offset the page of the file that is mapped here; 0 for anonymous memory
  * @param flags one bit for each {@link Flag}
  */
 public record Vma(Backing backing, int offset, int flags) {
     /** No VMA. */
-    public static final Vma HOLE = new Vma(Backing.NONE, 0, 0);
+    public static final Vma HOLE = new Vma(Backing.NONE, /* offset= */ 0, /* flags= */ 0);
 
-    /** What is mapped. {@code SHARED} and {@code PRIVATE} map the program's file. */
+    /** What is mapped. {@code SHARED} and {@code PRIVATE} map the one file that a test program has. */
     public enum Backing {
         NONE,
         ANON,
@@ -18,7 +19,7 @@ public record Vma(Backing backing, int offset, int flags) {
         PRIVATE
     }
 
-    /** The kernel's {@code VM_*} flags, and two facts about the PTE that a process knows for certain. */
+    /** The kernel's {@code VM_*} flags, and also {@code GUARD} and {@code PINNED}, which describe the page's PTE. */
     public enum Flag {
         READ,
         WRITE,
@@ -74,8 +75,8 @@ public record Vma(Backing backing, int offset, int flags) {
     }
 
     /**
-     * The attributes of the page that lies {@code pages} further on in the same VMA, without the two flags that belong
-     * to a PTE.
+     * The attributes of the page that lies {@code pages} further on in the same VMA. {@code GUARD} and {@code PINNED}
+     * are cleared, since they belong to this page's PTE.
      */
     public Vma pagesFurtherOn(int pages) {
         return new Vma(backing, fileBacked() ? offset + pages : 0, flags)
