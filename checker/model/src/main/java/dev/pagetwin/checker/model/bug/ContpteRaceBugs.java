@@ -8,12 +8,21 @@ import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
 
 /**
- * Bugs of contpte that need another CPU, or a CPU of a certain kind.
+ * Contpte bugs that show only when another CPU races with the kernel, or only on a certain kind of CPU. A contpte
+ * <i>block</i> is a run of PTEs with arm64's contiguous bit. To <i>unfold</i> a block is to clear that bit.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
- * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
- * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
- * {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates.
+ * </ol>
+ *
+ * <p>{@code replacingPageTables} swaps the implementation's page tables for a faulty subclass. {@code k} is the state
+ * of the kernel.
+ *
+ * @see BugBuilder
  */
 final class ContpteRaceBugs {
     private ContpteRaceBugs() {}
@@ -23,9 +32,11 @@ final class ContpteRaceBugs {
             contpteBug("ptep-get-forgets-dirty", "contpte+zap", "NoLostDirtyBit")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected long gathered(int mm, int va, long word) {
-                            return PteCodec.canonical(
-                                    PteCodec.withFlagsOf(word, PteCodec.clean(super.gathered(mm, va, word))));
+                        protected long gathered(int mm, int va, long pte) {
+                            // The correct method adds the young and dirty bits of the whole block to the PTE.
+                            long withoutDirtyBit = PteCodec.clean(super.gathered(mm, va, pte));
+                            long withYoungBitOnly = PteCodec.withFlagsOf(pte, withoutDirtyBit);
+                            return PteCodec.canonical(withYoungBitOnly);
                         }
                     }),
             // An unfold loses the dirty bit of a racing store.
@@ -33,9 +44,10 @@ final class ContpteRaceBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long clearBlock(int mm, int first, long pte) {
-                            long gathered = gathered(mm, first, pte);
+                            // Read the young and dirty bits first, and clear the PTEs later, instead of using xchg.
+                            long withStaleBits = gathered(mm, first, pte);
                             super.clearBlock(mm, first, pte);
-                            return gathered;
+                            return withStaleBits;
                         }
                     }),
             // fork loses the dirty bit of a racing store.
@@ -45,8 +57,11 @@ final class ContpteRaceBugs {
                         public void wrprotectAll(int mm, int va, int count) {
                             unfoldToProtect(mm, va, count);
                             for (int i = va; i < va + count; i++) {
-                                write(mm, i, wrprotected(word(mm, i)));
+                                // Another CPU may dirty the PTE between this read and the write.
+                                long pte = word(mm, i);
+                                write(mm, i, wrprotected(pte));
                             }
+                            // Report the TLB flush to the checker.
                             flushed(mm, va, count);
                         }
                     }),
@@ -55,6 +70,7 @@ final class ContpteRaceBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isOfSameBlock(long neighbour, long expected) {
+                            // Give the neighbouring PTE the expected PFN, so that a wrong PFN goes unnoticed.
                             return super.isOfSameBlock(PteCodec.withPfnOf(neighbour, expected), expected);
                         }
                     }),
@@ -63,14 +79,16 @@ final class ContpteRaceBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushBlock(int mm, int first) {
-                            flushedLocally(mm, first, block());
+                            int ptesPerBlock = block();
+                            flushedLocally(mm, first, ptesPerBlock);
                         }
                     }),
-            // An unfold leaves out the flush on a CPU with BBML2.
+            // An unfold leaves out the TLB flush on a CPU with BBML2 (level 2 of arm64's break-before-make support).
             contpteBug("convert-trusts-bbml2", "contpte+zap@bbml2", "BreakBeforeMake")
                     .replacingPageTables(k -> new ContpteBbml3(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean allowsTwoSizes() {
+                            // Whether the TLB may hold entries of two sizes for one address. Level 2 is not enough.
                             return cpu().bbmLevel() >= 2;
                         }
                     }));

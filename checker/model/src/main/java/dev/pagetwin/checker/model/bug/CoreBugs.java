@@ -24,10 +24,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Bugs in fork, COW, zap and reclaim: wrong counts, missing rechecks and wrong page ownership.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
+ *
+ * @see BugBuilder
  */
 final class CoreBugs {
     private CoreBugs() {}
@@ -60,6 +69,7 @@ final class CoreBugs {
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected void copySwap(int mm, int child, int va, long pte) {
+                            // Clear the exclusive bit in the parent's entry, and write nothing to the child.
                             setParent(mm, va, PteCodec.swapShared(pte));
                         }
                     }),
@@ -109,6 +119,7 @@ final class CoreBugs {
                         @Override
                         protected void replace(int mm, int va, long pte, int from, int to) {
                             super.replace(mm, va, pte, from, to);
+                            // Take a reference that nobody drops.
                             k.frames.get(from);
                         }
                     }),
@@ -117,6 +128,7 @@ final class CoreBugs {
                     .replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean unchanged(long pte, int from) {
+                            // The correct method rechecks the PTE under the page table lock.
                             return true;
                         }
                     }),
@@ -157,6 +169,7 @@ final class CoreBugs {
                     .replacing(FreeSwap.class, k -> new FreeSwap(k) {
                         @Override
                         protected boolean hasUsers(int slot) {
+                            // The correct method only tests whether the swap count is positive.
                             if (k.swap.count(slot) > 0) {
                                 k.swap.setFree(slot);
                             }

@@ -11,10 +11,19 @@ import java.util.List;
 /**
  * Bugs in PMD-mapped THPs.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
+ *
+ * @see BugBuilder
  */
 final class HugeBugs {
     private HugeBugs() {}
@@ -24,26 +33,27 @@ final class HugeBugs {
             mteBug("large", "pmd-split-keeps-head-tags-only", "mprotect+thp", "ExposedTagsAreValid")
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
-                        protected long pteAfterSplit(long pte, int distance) {
-                            boolean isTailPage = distance > 0;
+                        protected long pteAfterSplit(long pte, int indexInThp) {
+                            boolean isTailPage = indexInThp > 0;
                             if (isTailPage && PteCodec.isPresent(pte)) {
                                 k.frames.clearTagFlags(PteCodec.pfn(pte));
                             }
                             return pte;
                         }
                     }),
-            // A PMD split leaves two PTEs with one reference.
+            // A PMD split takes no references for the additional PTEs.
             mteBug("large", "pmd-split-forgets-references", "mprotect+thp", "RefcountMatchesReferences")
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void getMappings(int pfn, int more) {}
                     }),
-            // A write fault reuses a THP that another process has in swap.
+            // A write fault reuses a THP, although another process has swap entries for it.
             mteBug("large", "pmd-reuse-ignores-swap-entries", "swap+fork+thp", "OnlySharedPageIsCopied")
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected boolean hasSingleOwner(int pfn) {
-                            // The swap cache holds a reference for each page. The swap counts are not checked.
+                            // The swap cache holds a reference for each page of the THP. The correct method also
+                            // requires swap counts of 0.
                             int swapCacheReferences = k.frames.inSwapCache(pfn) ? 1 << k.geometry.order() : 0;
                             return k.frames.refcount(pfn) == 1 + swapCacheReferences;
                         }
@@ -52,10 +62,10 @@ final class HugeBugs {
             mteBug("large", "pmd-fault-tags-head-only", "mprotect+thp", "ExposedTagsAreValid")
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
-                        protected void syncTags(int mm, int va, long pte, int distance) {
-                            boolean isHeadPage = distance == 0;
+                        protected void syncTags(int mm, int va, long pte, int indexInThp) {
+                            boolean isHeadPage = indexInThp == 0;
                             if (isHeadPage) {
-                                super.syncTags(mm, va, pte, distance);
+                                super.syncTags(mm, va, pte, indexInThp);
                             }
                         }
                     }),
@@ -65,6 +75,7 @@ final class HugeBugs {
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         public void change(int mm, int va, long pte) {
+                            // Store the PMD directly, without the set_pte_at hook that initialises the tags.
                             k.mms.setPmd(mm, va, pte);
                         }
                     }),
@@ -79,6 +90,7 @@ final class HugeBugs {
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void zapMigration(int pfn) {
+                            // The correct method does nothing: migration has already dropped the mapcount.
                             for (int i = 0; i < k.frames.pages(pfn); i++) {
                                 k.frames.removeRmap(pfn + i);
                             }
@@ -94,16 +106,15 @@ final class HugeBugs {
             mteBug("large", "pmd-split-writable-migration-entry", "fork+migration+thp", "WritablePageHasOneOwner")
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
-                        protected long pteAfterSplit(long pte, int distance) {
-                            return PteCodec.isMigration(pte)
-                                    ? PteCodec.migration(
-                                            PteCodec.migrationPfn(pte),
-                                            PteCodec.MIGRATION_WRITE,
-                                            PteCodec.migrationDirty(pte))
-                                    : pte;
+                        protected long pteAfterSplit(long pte, int indexInThp) {
+                            if (!PteCodec.isMigration(pte)) {
+                                return pte;
+                            }
+                            return PteCodec.migration(
+                                    PteCodec.migrationPfn(pte), PteCodec.MIGRATION_WRITE, PteCodec.migrationDirty(pte));
                         }
                     }),
-            // mremap does not clear the old PMD.
+            // mremap leaves the old address range marked as PMD-mapped.
             mteBug("large", "pmd-move-leaves-old", "mremap+thp", "PmdMapsOneFolio")
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -117,6 +128,7 @@ final class HugeBugs {
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected void splitHuge(int mm, int va, int len, int size, int to) {
+                            // The correct method splits only the PMDs that cannot move whole.
                             super.splitHuge(mm, va, len, size, to);
                             if (k.mms.isPmdMapped(mm, va)) {
                                 k.pmd.splitPmd(mm, va);

@@ -9,10 +9,19 @@ import java.util.List;
 /**
  * Bugs in KSM page merging.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel.
+ *
+ * @see BugBuilder
  */
 final class KsmBugs {
     private KsmBugs() {}
@@ -24,6 +33,7 @@ final class KsmBugs {
                     .replacing(Ksm.class, k -> new Ksm(k) {
                         @Override
                         protected boolean comparable(int pfn) {
+                            // The correct method refuses to merge any tagged page.
                             return true;
                         }
                     }),
@@ -33,6 +43,7 @@ final class KsmBugs {
                     .replacing(Ksm.class, k -> new Ksm(k) {
                         @Override
                         protected boolean likeZeroPage(int pfn) {
+                            // The correct method requires an untagged page as well as zero data.
                             return k.frames.data(pfn) == 0;
                         }
                     }),
@@ -41,6 +52,7 @@ final class KsmBugs {
                     .replacing(Ksm.class, k -> new Ksm(k) {
                         @Override
                         protected boolean isKsm(int pfn) {
+                            // The correct method tests PageKsm, which means that the page is write-protected.
                             return true;
                         }
                     }),

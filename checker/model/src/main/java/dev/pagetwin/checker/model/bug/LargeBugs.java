@@ -16,14 +16,25 @@ import dev.pagetwin.impl.path.vma.Zap;
 import java.util.List;
 
 /**
- * Large folio bugs, mostly per-page work that skips some pages. One conceivable bug is left out: the rollback of a
- * failed tag save forgets to erase the first page's saved tags. That has no visible effect, since the page itself holds
- * the tags for as long as its slot is in use.
+ * Bugs in large folios. Most of them skip some pages in work that must be done for each page.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
+ * <p>The list omits one possible bug: after a failed tag save, the rollback forgets to erase the first page's saved
+ * tags. Nobody would read those stale tags, because the page itself holds its tags for as long as its slot is in use.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel. {@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through
+ * {@code env()}. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
+ *
+ * @see BugBuilder
  */
 final class LargeBugs {
     private LargeBugs() {}
@@ -34,11 +45,11 @@ final class LargeBugs {
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         public boolean prepareToSwapFolio(int head, int slot, int pages) {
-                            int tagged = 0;
-                            while (tagged < pages && env().tagged(head + tagged)) {
-                                tagged++;
+                            int leadingTaggedPages = 0;
+                            while (leadingTaggedPages < pages && env().tagged(head + leadingTaggedPages)) {
+                                leadingTaggedPages++;
                             }
-                            return super.prepareToSwapFolio(head, slot, tagged);
+                            return super.prepareToSwapFolio(head, slot, leadingTaggedPages);
                         }
                     }),
             // An off-by-one rollback of a failed tag save erases other slots' tags.
@@ -47,9 +58,9 @@ final class LargeBugs {
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         public void rollBack(int slot, int saved) {
-                            // If nothing was saved, i starts below 0, and the loop runs on into earlier slots.
-                            int i = saved;
-                            while (--i != 0 && slot + i >= 0) {
+                            // The correct loop erases the tags of the slots from slot + saved - 1 down to slot. This
+                            // loop stops at i == 0. With saved == 0 it starts at -1, and runs on into earlier slots.
+                            for (int i = saved - 1; i != 0 && slot + i >= 0; i--) {
                                 swapInvalidatePage(slot + i);
                             }
                         }
@@ -58,7 +69,8 @@ final class LargeBugs {
             mteBug("large", "restore-key-not-rounded", "tiny-large-protect", "NoLostTags")
                     .replacing(Mapping.class, k -> new Mapping(k) {
                         @Override
-                        protected int firstSlot(int slot, int distance) {
+                        protected int firstSlot(int slot, int indexInFolio) {
+                            // The folio's first slot is really slot - indexInFolio.
                             return slot;
                         }
                     }),
@@ -78,8 +90,10 @@ final class LargeBugs {
                     .replacing(FreeSwap.class, k -> new FreeSwap(k) {
                         @Override
                         protected boolean hasUsers(int slot) {
+                            // This is called for each slot of the folio. Only the head page's slot is really tested.
                             int head = k.frames.head(k.swap.cachedAt(slot));
-                            return k.frames.slot(head) == slot && super.hasUsers(slot);
+                            boolean isFirstSlot = k.frames.slot(head) == slot;
+                            return isFirstSlot && super.hasUsers(slot);
                         }
                     }),
             // A folio split loses the tags of the tail pages.
@@ -99,6 +113,7 @@ final class LargeBugs {
                         @Override
                         protected void splitTail(int tail, int head) {
                             super.splitTail(tail, head);
+                            // Copy the head's PG_mte_tagged to the tail, which should keep its own flag.
                             if (k.frames.tagged(head)) {
                                 k.frames.setTagged(tail);
                             } else {
@@ -106,14 +121,15 @@ final class LargeBugs {
                             }
                         }
                     }),
-            // A folio split loses the tags of each new head page.
+            // An untagged head page's PG_mte_tagged is copied to the new heads, when a folio splits into smaller ones.
             mteBug("large", "split-gives-heads-the-first-flag", "tiny-split-order", "NoLostTags")
                     .withOrigin("reproduces on Linux 6.12 and 7.3")
                     .replacing(Split.class, k -> new Split(k) {
                         @Override
                         protected void splitTail(int tail, int head) {
                             super.splitTail(tail, head);
-                            if (k.frames.large(tail) && !k.frames.tagged(head)) {
+                            boolean headsNewLargeFolio = k.frames.large(tail);
+                            if (headsNewLargeFolio && !k.frames.tagged(head)) {
                                 k.frames.clearTagFlags(tail);
                             }
                         }
@@ -170,6 +186,7 @@ final class LargeBugs {
                     .replacing(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
                         protected void restore(int slot, int head) {
+                            // Call the architecture's hook for the head page only, instead of for each page.
                             k.arch.swapRestore(slot, head);
                         }
                     }),
@@ -181,7 +198,7 @@ final class LargeBugs {
                             return true;
                         }
                     }),
-            // A fault removes a mapped, unwritten folio from the swap cache.
+            // A fault removes a folio from the swap cache, although the folio is mapped or not yet written to swap.
             mteBug("large", "large-swap-in-takes-folio-from-cache", "tiny-large-swap-in", AGREEMENT)
                     .replacing(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override

@@ -21,16 +21,25 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Bugs in {@code MADV_FREE}, {@code MADV_WILLNEED}, {@code MADV_SOFT_OFFLINE} and mlock.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
+ *
+ * @see BugBuilder
  */
 final class MadviseBugs {
     private MadviseBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // A tag stored after MADV_FREE is discarded.
+            // A tag store (STG) does not dirty the PTE, so a tag stored after MADV_FREE is discarded.
             mteBugInResults("swap", "stg-after-free-is-lost", "swap+fork+madv-free", "EmptyEntryReadsZero")
                     .replacing(Stg.class, k -> new Stg(k) {
                         @Override
@@ -51,11 +60,12 @@ final class MadviseBugs {
                                     PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true);
                         }
                     }),
-            // fork gives a batch the dirty bit of its first PTE.
+            // fork copies a batch of PTEs at once, and gives them all the dirty bit of the first PTE.
             mteBug("large", "batch-fork-takes-first-dirty-bit", "contpte+fork", AGREEMENT)
                     .replacing(Batch.class, k -> new Batch(k) {
                         @Override
                         protected boolean isAsDirty(long pte, long first) {
+                            // The correct method compares the dirty bits, so that a batch ends where they differ.
                             return true;
                         }
                     }),
@@ -87,15 +97,17 @@ final class MadviseBugs {
                     .replacing(LazyFree.class, k -> new LazyFree(k) {
                         @Override
                         protected boolean mappedOnce(int pfn) {
-                            boolean needsLock = k.frames.inSwapCache(pfn) || k.frames.dirty(pfn);
-                            return !needsLock || super.mappedOnce(pfn);
+                            // The correct method tests the mapcount of every page, also of a clean, uncached page.
+                            boolean checksMapcount = k.frames.inSwapCache(pfn) || k.frames.dirty(pfn);
+                            return !checksMapcount || super.mappedOnce(pfn);
                         }
                     }),
-            // MADV_FREE passes over a page in the swap cache.
+            // MADV_FREE skips a page that is in the swap cache.
             mteBug("swap", "madv-free-skips-swap-cache", "swap+fork+madv-free", "MadvFreeMarksOwnFolio")
                     .replacing(LazyFree.class, k -> new LazyFree(k) {
                         @Override
                         protected boolean mappedOnce(int pfn) {
+                            // MADV_FREE leaves a page alone if this returns false.
                             return !k.frames.inSwapCache(pfn) && super.mappedOnce(pfn);
                         }
                     }),

@@ -13,13 +13,24 @@ import dev.pagetwin.spec.id.Prot;
 import java.util.List;
 
 /**
- * Page migration bugs. One conceivable bug is left out: a retried copy skips the tags. That has no effect, since the
- * page stays unmapped between attempts, so its tags cannot change in the model.
+ * Bugs in page migration.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
+ * <p>The list omits one possible bug: a second attempt to copy a page skips the tags. That would do no harm in the
+ * model. The page stays unmapped between the attempts, so the tags from the first copy are still correct.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
+ *
+ * @see BugBuilder
  */
 final class MigrateBugs {
     private MigrateBugs() {}
@@ -30,7 +41,7 @@ final class MigrateBugs {
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         public long isolate(int page) {
-                            // A guard returns null if its condition holds.
+                            // isolated() returns null if the folio is isolated with this lock, and otherwise an error.
                             boolean isHeldByReclaim = k.guards.isolated(page, FolioLock.RECLAIM) == null;
                             if (isHeldByReclaim) {
                                 k.frames.setLock(k.frames.head(page), FolioLock.NONE);
@@ -61,6 +72,7 @@ final class MigrateBugs {
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean isRemappedAsTagged(int pfn, byte vma) {
+                            // The correct method tests VM_MTE in the VMA's flags, not the page's PG_mte_tagged.
                             return k.frames.tagged(pfn);
                         }
                     }),
@@ -85,8 +97,9 @@ final class MigrateBugs {
                     .replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean reusable(int pfn) {
-                            boolean isolated = k.frames.locked(pfn) && k.frames.refcount(pfn) == 2;
-                            return isolated || super.reusable(pfn);
+                            // Of the two references, one belongs to this PTE and one to the migration.
+                            boolean isUnderMigration = k.frames.locked(pfn) && k.frames.refcount(pfn) == 2;
+                            return isUnderMigration || super.reusable(pfn);
                         }
                     }),
             // An aborted migration leaks its destination page.
@@ -114,11 +127,13 @@ final class MigrateBugs {
                         @Override
                         protected void moveSlot(int to, int from, int slot) {}
                     }),
-            // Migration replaces a swap cache page that a fault holds.
+            // Migration replaces a swap cache page on which a fault holds a reference.
             mteBug("migrate", "move-ignores-references", "swap+mprotect+migration", AGREEMENT)
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean hasExtraReference(int pfn, boolean busy) {
+                            // "busy" simulates a brief reference by another thread. The correct method also tests the
+                            // refcount.
                             return busy;
                         }
                     }),

@@ -11,10 +11,19 @@ import java.util.List;
 /**
  * Bugs in which mremap loses, duplicates or changes PTEs.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel.
+ *
+ * @see BugBuilder
  */
 final class MremapBugs {
     private MremapBugs() {}
@@ -25,6 +34,7 @@ final class MremapBugs {
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected int nextToMove(int mm, int from, int last) {
+                            // This finds present PTEs and migration entries, but no swap entries.
                             return k.mms.firstWithPage(mm, from, last);
                         }
                     }),
@@ -41,20 +51,24 @@ final class MremapBugs {
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected int firstPopulatedToClear(int mm) {
-                            int first = super.firstPopulatedToClear(mm);
-                            int to = k.calls.to(mm);
-                            boolean destination = first >= to && first < to + k.calls.size(mm);
-                            return destination ? Ids.NO_VPN : first;
+                            // This method finds the next PTE that mremap must zap, either in the destination or in the
+                            // tail that it cuts off. NO_VPN means that no such PTE is left.
+                            int va = super.firstPopulatedToClear(mm);
+                            // k.calls holds the arguments of the mremap in progress.
+                            int newStart = k.calls.to(mm);
+                            boolean isInDestination = va >= newStart && va < newStart + k.calls.size(mm);
+                            return isInDestination ? Ids.NO_VPN : va;
                         }
                     }),
             // A shrinking mremap leaves PTEs outside any VMA.
             mteBug("vma", "mremap-forgets-tail", "tiny-mremap", AGREEMENT).replacing(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected int firstPopulatedToClear(int mm) {
-                    int first = super.firstPopulatedToClear(mm);
-                    int to = k.calls.to(mm);
-                    boolean destination = first >= to && first < to + k.calls.size(mm);
-                    return destination ? first : Ids.NO_VPN;
+                    // The reverse of the previous bug: zap the destination, but not the tail.
+                    int va = super.firstPopulatedToClear(mm);
+                    int newStart = k.calls.to(mm);
+                    boolean isInDestination = va >= newStart && va < newStart + k.calls.size(mm);
+                    return isInDestination ? va : Ids.NO_VPN;
                 }
             }),
             // A failed mremap leaves both VMAs mapped.
@@ -62,6 +76,7 @@ final class MremapBugs {
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected void rollBack(int mm) {
+                            // End the system call without undoing the partial move.
                             k.calls.end(mm);
                         }
                     }),
@@ -72,11 +87,9 @@ final class MremapBugs {
                     super.moveOnePte(mm, from, to);
                     long pte = k.mms.pte(mm, to);
                     if (PteCodec.isPresent(pte)) {
-                        boolean tagged = PteCodec.isTagged(pte);
-                        k.mms.setPte(
-                                mm,
-                                to,
-                                PteCodec.present(PteCodec.pfn(pte), PteCodec.prot(pte), tagged, /* dirty= */ false));
+                        long cleanPte = PteCodec.present(
+                                PteCodec.pfn(pte), PteCodec.prot(pte), PteCodec.isTagged(pte), /* dirty= */ false);
+                        k.mms.setPte(mm, to, cleanPte);
                     }
                 }
             }),
@@ -89,11 +102,9 @@ final class MremapBugs {
                             long pte = k.mms.pte(mm, to);
                             if (PteCodec.isPresent(pte)) {
                                 boolean dirty = PteCodec.isDirty(pte);
-                                k.mms.setPte(
-                                        mm,
-                                        to,
-                                        PteCodec.present(
-                                                PteCodec.pfn(pte), PteCodec.prot(pte), /* tagged= */ false, dirty));
+                                long untaggedPte = PteCodec.present(
+                                        PteCodec.pfn(pte), PteCodec.prot(pte), /* tagged= */ false, dirty);
+                                k.mms.setPte(mm, to, untaggedPte);
                             }
                         }
                     }));

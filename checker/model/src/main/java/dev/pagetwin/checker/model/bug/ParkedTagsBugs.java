@@ -10,13 +10,22 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
 
 /**
- * Bugs in <i>parking</i> tags. With dynamic tag storage, a page can get tags before memory for them is reserved. The
- * kernel then parks the tags: it saves them under the page's PFN, and restores them after the reservation.
+ * Bugs in <i>parking</i> tags. With dynamic tag storage, the RAM for a page's tags may hold other data until the kernel
+ * reserves it. Swap-in or migration can bring tags for a page before that reservation. The kernel then parks the tags:
+ * {@code saveTags} keeps them under the page's PFN, and {@code restoreSavedTags} writes them after the reservation.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
- * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
- * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
- * {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel.
+ *
+ * @see BugBuilder
  */
 final class ParkedTagsBugs {
     private ParkedTagsBugs() {}
@@ -25,15 +34,16 @@ final class ParkedTagsBugs {
             // Migration copies tags to a page whose tag storage holds data.
             tagStorageBug("tagstorage-copy-writes-tags", "tiny-storage-migrate", "TagsAreWrittenInStorage")
                     .withOrigin("discussion of " + PatchSubjects.TAG_STORAGE)
-                    .replacing(TagStorage.class, WritesThrough::new),
+                    .replacing(TagStorage.class, WritesInsteadOfParking::new),
             // mprotect races with migration, and the copy drops the tags.
             tagStorageBug("tagstorage-mprotect-race-loses-tags", "tiny-storage-copy-race", "NoLostTags")
-                    // Compare only what a design must promise, so that the run goes on to the lost tags.
+                    // Ignore harmless differences from the specification, so that the run goes on until tags are lost.
                     .detectedByRefinement()
                     .withOrigin("discussion of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(@PfnNo int to, @PfnNo int from) {
+                            // The correct method parks the tags if the destination has no storage.
                             if (k.storage.hasStorage(to)) {
                                 super.copyTags(to, from);
                             }
@@ -46,6 +56,7 @@ final class ParkedTagsBugs {
                         @Override
                         protected void copyTags(@PfnNo int to, @PfnNo int from) {
                             if (k.frames.tagged(from)) {
+                                // Write the tags directly, even if the destination has no storage.
                                 k.frames.copyTags(to, from);
                                 k.frames.setTagged(to);
                             } else {
@@ -56,15 +67,15 @@ final class ParkedTagsBugs {
             // Swap-in restores tags to a page without tag storage.
             tagStorageBug("tagstorage-restore-writes-tags", "tiny-storage-swap", "TagsAreWrittenInStorage")
                     .withOrigin("synthetic: omits a safeguard of " + PatchSubjects.TAG_STORAGE)
-                    .replacing(TagStorage.class, WritesThrough::new),
-            // A page is marked as having tag storage before its saved tags are restored.
+                    .replacing(TagStorage.class, WritesInsteadOfParking::new),
+            // A page is marked as having tag storage, but its parked tags are not restored.
             tagStorageBug("tagstorage-flag-before-tags", "tiny-storage-swap", "NoLeakedTagStorage")
                     .withOrigin("review of RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void restoreSavedTags(@PfnNo int pfn) {}
                     }),
-            // Saved tags are restored before the page is marked as having tag storage.
+            // Parked tags are restored before the page is marked as having tag storage.
             tagStorageBug("tagstorage-tags-before-flag", "tiny-storage-swap", "TagsAreWrittenInStorage")
                     .withOrigin("review of RFC v3 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
@@ -76,14 +87,14 @@ final class ParkedTagsBugs {
                             super.setReserved(head, pages);
                         }
                     }),
-            // Tags are silently lost when saving them by PFN fails.
+            // Tags are silently lost when parking them fails.
             tagStorageBug("tagstorage-park-forgets", "tiny-storage-swap", "NoLostTags")
                     .withOrigin("derived from RFC v2 and v3 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public void saveTags(@PfnNo int pfn, byte[] packed) {}
                     }),
-            // Saving tags by PFN can sleep under the page table lock.
+            // Parking tags can sleep under the page table lock.
             tagStorageBug("tagstorage-park-sleeps", "tiny-storage-swap", "NoSleepUnderSpinlock")
                     .withOrigin("review of RFC v3 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
@@ -93,16 +104,16 @@ final class ParkedTagsBugs {
                             super.saveTags(pfn, packed);
                         }
                     }),
-            // Tags saved by PFN outlive their page.
+            // Parked tags are not freed with their page.
             tagStorageBug("tagstorage-free-keeps-parked", "tiny-storage-swap", "NoLeakedTagStorage")
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void freeSavedTags(@PfnNo int pfn) {}
                     }));
 
-    /** Writes the tags of a page even if its tag storage is not reserved. */
-    private static final class WritesThrough extends TagStorage {
-        WritesThrough(Core k) {
+    /** Writes the tags to the page instead of parking them, although the page's tag storage is not reserved. */
+    private static final class WritesInsteadOfParking extends TagStorage {
+        WritesInsteadOfParking(Core k) {
             super(k.geometry, k.tuning.claim(), k.frames);
         }
 

@@ -15,10 +15,19 @@ import java.util.List;
 /**
  * Bugs in {@code PageAnonExclusive} and pinned pages.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
+ *
+ * @see BugBuilder
  */
 final class PinBugs {
     private PinBugs() {}
@@ -29,6 +38,7 @@ final class PinBugs {
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected boolean needsCopy(int pfn) {
+                            // The correct method returns true for a page that is exclusive and pinned.
                             return false;
                         }
                     }),
@@ -55,6 +65,7 @@ final class PinBugs {
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected boolean tryShare(int pfn) {
+                            // page_try_share_anon_rmap() should fail for a pinned page.
                             k.frames.setAnonExclusive(pfn, false);
                             return true;
                         }
@@ -73,7 +84,7 @@ final class PinBugs {
                             return true;
                         }
                     }),
-            // Swap-in maps a page writable that is not exclusive.
+            // Swap-in creates a writable PTE for a page that is not exclusive.
             mteBug("swap", "swap-in-maps-shared-page-writable", "swap+ksm", "WritableMeansExclusive")
                     .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
@@ -102,6 +113,7 @@ final class PinBugs {
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean tryShare(int pfn) {
+                            // page_try_share_anon_rmap() should fail for a pinned page.
                             k.frames.setAnonExclusive(pfn, false);
                             return true;
                         }

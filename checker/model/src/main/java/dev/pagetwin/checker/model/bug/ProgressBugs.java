@@ -15,42 +15,58 @@ import dev.pagetwin.spec.id.Rejection;
 import java.util.List;
 
 /**
- * Deadlocks, endless retries and leaks at teardown.
+ * Bugs that cause a deadlock, an endless retry, or a leak that remains after everything is unmapped. The <i>progress
+ * check</i> finds them: after each step, it tests that every system call or fault can still finish, and that all memory
+ * can still be freed.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The last three strings are the bug's id, the preset
- * (machine and operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any
- * difference from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}.
- * See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to (only for {@code mteBug});
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel.
+ *
+ * @see BugBuilder
  */
 final class ProgressBugs {
     private ProgressBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // Migration and a swap fault wait for each other.
+            // A swap fault holds a reference on a page and waits for the folio lock. Migration holds that lock, and
+            // waits for the reference to be dropped.
             mteBug("migrate", "migration-waits-for-swap-fault", "migration+adi", "CallsFinish")
                     .detectedByProgressCheck()
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         public long finish(int page) {
                             for (int mm = 0; mm < k.geometry.mms(); mm++) {
-                                boolean holdsReference =
+                                // k.calls describes the system call or fault that each process has in progress.
+                                boolean faultHoldsPage =
                                         k.calls.is(mm, CallKind.SWAPPING_IN) && k.calls.page(mm) == page;
-                                if (holdsReference && k.frames.lock(page) == FolioLock.MIGRATION) {
+                                if (faultHoldsPage && k.frames.lock(page) == FolioLock.MIGRATION) {
+                                    // A rejected step cannot run yet, so migration waits.
                                     return ResultCode.rejected(Rejection.STILL_MIGRATING);
                                 }
                             }
                             return super.finish(page);
                         }
                     }),
-            // A reservation of tag storage does not count its attempts.
+            // The kernel tries to take back a block of tag storage that was lent out for data. It does not count its
+            // failed attempts, so it retries forever if the data is pinned.
             tagStorageBug("tagstorage-retries-uncounted", "tiny-storage-pinned", "CallsFinish")
                     .detectedByProgressCheck()
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         public long fail(int mm, int why) {
-                            if (k.calls.is(mm, CallKind.RESERVING)
+                            boolean blockStillHoldsData = k.calls.is(mm, CallKind.RESERVING)
                                     && why == BUSY
-                                    && !k.storage.empty(k.calls.block(mm))) {
+                                    && !k.storage.empty(k.calls.block(mm));
+                            if (blockStillHoldsData) {
                                 return ResultCode.failed(Errno.EAGAIN);
                             }
                             return super.fail(mm, why);
@@ -62,7 +78,8 @@ final class ProgressBugs {
                     .replacing(Zap.class, k -> new Zap(k) {
                         @Override
                         public void freeSwapAndCache(int slot) {
-                            if (k.swap.cachedAt(slot) != Ids.NO_PFN) {
+                            boolean isInSwapCache = k.swap.cachedAt(slot) != Ids.NO_PFN;
+                            if (isInSwapCache) {
                                 super.freeSwapAndCache(slot);
                             }
                         }

@@ -12,10 +12,20 @@ import java.util.List;
 /**
  * Bugs in restoring tags at swap-in.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel. {@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through
+ * {@code env()}. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
+ *
+ * @see BugBuilder
  */
 final class RestoreBugs {
     private RestoreBugs() {}
@@ -34,6 +44,7 @@ final class RestoreBugs {
                     .replacing(Unuse.class, k -> new Unuse(k) {
                         @Override
                         protected void restore(long pte, int slot, int pfn) {
+                            // This is false for a PROT_NONE PTE, through which no tags can be read.
                             if (PteCodec.exposesTags(pte)) {
                                 super.restore(pte, slot, pfn);
                             }
@@ -54,18 +65,18 @@ final class RestoreBugs {
                         protected void mapPage(int mm, int va, int slot, int pfn, boolean bypass, boolean writable) {
                             swapFree(slot);
                             if (bypass) {
-                                // Release the slot, which a swap-in that bypasses the swap cache has reserved.
+                                // A swap-in that bypasses the swap cache has claimed the slot: swapcache_clear().
                                 unclaim(slot);
                             }
                             restore(slot, pfn, bypass);
                             install(mm, va, slot, pfn, writable);
                         }
                     }),
-            // A restore in set_pte_at races with freeing the slot.
+            // Tags are restored only in set_pte_at. By then another CPU may have freed the slot and its saved tags.
             mteBug("swap", "restore-deferred-to-set-pte", "tiny-swap-in-free", "ProgramReadsItsTags")
                     .withOrigin("introduced by commit c145e0b47c77, fixed by " + PatchSubjects.RESTORE_FIX)
                     .replacingHooks(RestoresInSetPte::new),
-            // Swap cache bypass does not restore tags.
+            // A swap-in that bypasses the swap cache does not restore tags.
             mteBug("swap", "bypass-forgets-restore", "tiny-sync", "ProgramReadsItsTags")
                     .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
@@ -102,11 +113,13 @@ final class RestoreBugs {
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected void restore(int slot, int pfn, byte[] tags) {
+                            // Take PG_mte_lock, and then give up.
                             env().tryTagLock(pfn);
                         }
 
                         @Override
                         protected void initTags(int pfn) {
+                            // Skip a locked page. Otherwise set_pte_at would set PG_mte_tagged after all.
                             if (!env().tagsLocked(pfn)) {
                                 super.initTags(pfn);
                             }
@@ -120,7 +133,7 @@ final class RestoreBugs {
                             return true;
                         }
                     }),
-            // Swap-out loses the tag 0xd in granule 2 and preserves all other tags.
+            // Swap-out loses a tag only if it is 0xd and lies in granule 2 of its page. The bug is rare on purpose.
             mteBugInResults("swap", "canary", "medium", "ProgramReadsItsTags")
                     .withOrigin("synthetic: a rare failure that tests the path from search to report")
                     .replacingHooks(Canary::new));

@@ -13,10 +13,20 @@ import java.util.List;
 /**
  * Bugs in saving tags at swap-out and freeing them with the swap slot.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel. {@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through
+ * {@code env()}.
+ *
+ * @see BugBuilder
  */
 final class SaveBugs {
     private SaveBugs() {}
@@ -28,7 +38,7 @@ final class SaveBugs {
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
-                            // The result of this method becomes the result of the save.
+                            // This method is called after an allocation failure. Returning true reports success.
                             return true;
                         }
                     }),
@@ -56,6 +66,7 @@ final class SaveBugs {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
                             int nextSlot = (slot + 1) % env().geometry().slots();
+                            // Store tags for a slot that this save does not own.
                             store(nextSlot, new byte[env().geometry().tagBytes()]);
                             return false;
                         }
@@ -66,7 +77,8 @@ final class SaveBugs {
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean store(int slot, byte[] tags) {
-                            return savedTags(slot) != null || super.store(slot, tags);
+                            boolean hasOldTags = savedTags(slot) != null;
+                            return hasOldTags || super.store(slot, tags);
                         }
                     }),
             // Replacing a slot's saved tags is treated as an error.
@@ -84,7 +96,9 @@ final class SaveBugs {
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected boolean prepareToSwap(int pfn, int slot) {
-                            return k.frames.data(pfn) == 0 || super.prepareToSwap(pfn, slot);
+                            // True reports success, so a zero-filled page skips the save.
+                            boolean isZeroFilled = k.frames.data(pfn) == 0;
+                            return isZeroFilled || super.prepareToSwap(pfn, slot);
                         }
                     }),
             // A failed zswap store leaves the slot's old content.
@@ -92,6 +106,7 @@ final class SaveBugs {
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected void store(int slot, int data) {
+                            // Simulate the failure: drop the write if the slot already holds non-zero data.
                             if (k.swap.data(slot) == 0) {
                                 super.store(slot, data);
                             }
@@ -102,6 +117,7 @@ final class SaveBugs {
                     .replacing(FlushSlot.class, k -> new FlushSlot(k) {
                         @Override
                         protected void free(int slot) {
+                            // Mark the slot as free, without calling arch_swap_invalidate_page().
                             k.swap.setFree(slot);
                         }
                     }),

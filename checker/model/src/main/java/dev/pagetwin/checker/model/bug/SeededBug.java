@@ -13,15 +13,17 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A bug that the checker must detect: injected into the reference implementation, or present in a patch series.
+ * A known bug that is kept to test that the checker finds it. The bug is either planted in our own implementation, or
+ * comes from a published patch series. Its <i>committed counterexample</i> is a file in the repository with the steps
+ * that show it.
  *
  * @param id the name of the bug and of its counterexample file
  * @param category the subdirectory of {@code counterexamples} that holds the file
- * @param preset the preset (model size and enabled operations) in which a search finds the bug
- * @param compare whether the counterexample compares full states or only operation results
- * @param property the invariant or monitor that it must violate, or {@link #AGREEMENT} if any divergence counts
- * @param origin the upstream commit, patch subject or affected Linux releases, or "synthetic"
- * @param design the buggy design; a variant of the reference has the reference's name
+ * @param preset the name of the machine size and set of operations with which a search finds the bug
+ * @param compare how strictly the implementation is compared with the specification, such as by state or by results
+ * @param property the name of the check that the bug must fail, or {@link #AGREEMENT} if any failure counts
+ * @param origin the upstream commit, patch subject or affected Linux releases, or "synthetic" for an invented bug
+ * @param design the implementation that has the bug. Planting a bug in an implementation does not change its name.
  */
 public record SeededBug(
         String id, String category, String preset, Compare compare, String property, String origin, Design design) {
@@ -29,7 +31,7 @@ public record SeededBug(
     /** The property checked first at each step: specification and implementation have equal results and states. */
     public static final String AGREEMENT = "Agreement";
 
-    /** The properties that a divergence must break to show this bug; none for {@link #AGREEMENT}. */
+    /** The properties that a failing run must violate to show this bug. Empty for {@link #AGREEMENT}. */
     public List<String> propertiesToBreak() {
         return property.equals(AGREEMENT) ? List.of() : List.of(property);
     }
@@ -39,7 +41,7 @@ public record SeededBug(
         return new SeededBug(id, category, preset, compare, property, origin, other);
     }
 
-    /** Whether the divergence reproduces this bug. */
+    /** Whether this failure of a run shows the bug, which means that it violates the bug's property. */
     public boolean isShownBy(Divergence divergence) {
         return divergence.broken().containsAll(propertiesToBreak());
     }
@@ -49,7 +51,7 @@ public record SeededBug(
         return Counterexamples.directory().resolve(category).resolve(id + Counterexamples.EXTENSION);
     }
 
-    /** The title of the committed counterexample, or the id with spaces if there is none. */
+    /** The title of the committed counterexample. If there is no such file, the id with spaces for its hyphens. */
     public String title() {
         Counterexample cex = committedCounterexample();
         return cex == null ? id.replace('-', ' ') : cex.title();
@@ -58,6 +60,7 @@ public record SeededBug(
     /** The user-visible impact, from the committed counterexample. */
     public String harm() {
         Counterexample cex = committedCounterexample();
+        // The optional end of a counterexample says how a program would notice the bug.
         Counterexample.End end = cex == null ? null : cex.end();
         return end == null ? "no known user-visible impact" : end.harm().words();
     }

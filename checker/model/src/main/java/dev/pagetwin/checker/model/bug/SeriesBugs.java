@@ -11,11 +11,22 @@ import dev.pagetwin.impl.path.shared.Paths;
 import java.util.List;
 
 /**
- * Bugs in SPARC ADI, which saves tags by virtual address, and in the April 2020 MTE swap series and its variants.
+ * Bugs in two published patch series, and in variants of them. The first is SPARC ADI, which saves tags by virtual
+ * address. {@code AdiDesign.POSTED} models it as published, and {@link AdiRepaired} with its bugs fixed. The second is
+ * the series of April 2020 that added swap to arm64 MTE, which {@link Mte2020Design} models.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The last three strings are the bug's id, the preset
- * (machine and operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any
- * difference from the specification. The faulty code follows. See {@link BugBuilder}.
+ * <p>Each entry is a known bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to (only for {@code mteBug});
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
+ * </ol>
+ *
+ * <p>{@code inDesign} supplies a whole faulty implementation.
+ *
+ * @see BugBuilder
  */
 final class SeriesBugs {
     private SeriesBugs() {}
@@ -28,12 +39,13 @@ final class SeriesBugs {
                             () -> new AdiRepaired() {
                                 @Override
                                 protected boolean save(int mm, int va, int pfn) {
+                                    // Succeed whenever the allocation does, but store nothing.
                                     return env().allocTagBuffer();
                                 }
                             },
                             Paths.REFERENCE)),
-            // The repaired ADI without its hook for zap leaks saved tags.
-            // The posted design has several leaks, and a random test would find another one first.
+            // Zap leaks saved tags. The next entry is the same leak in the published code. That code has other leaks
+            // too, which a random test would find first, so this entry plants the leak in the repaired code.
             adiBug("zap-forgets-saved-tags", "tiny-adi", "NoLeakedTagStorage")
                     .inDesign(new AdiDesign(
                             "adi-repaired",
@@ -58,15 +70,17 @@ final class SeriesBugs {
             adiBug("adi-split-leaks-tags", "tiny-pmd-migrate", "NoLeakedTagStorage")
                     .withOrigin("review of " + PatchSubjects.ADI_FIX)
                     .inDesign(AdiDesign.POSTED),
-            // A second restore overwrites newer tags.
+            // A second restore overwrites newer tags. FLAG_LAST is the published series with one other bug fixed: it
+            // sets PG_mte_tagged only after writing the tags.
             mteBug("swap", "mte-2020-restores-over-newer-tags", "tiny-swap", "ProgramReadsItsTags")
                     .withOrigin("review of " + PatchSubjects.MTE_SWAP)
                     .inDesign(Mte2020Design.FLAG_LAST),
-            // swap_free erases the saved tags before set_pte_at restores them.
+            // swap_free erases the saved tags before set_pte_at restores them. IMPLICIT models Linux 6.1.20 to 6.1.51.
             mteBug("swap", "mte-implicit-slot-freed-first", "tiny-sync", "ProgramReadsItsTags")
                     .withOrigin("introduced by commit c145e0b47c77, fixed by " + PatchSubjects.RESTORE_FIX)
                     .inDesign(Mte2020Design.IMPLICIT),
-            // Tags restored at readahead are lost when the clean page is reclaimed.
+            // Tags restored at readahead are lost when the clean page is reclaimed. CACHED_ONLY restores tags while the
+            // page is in the swap cache, and has no hook for dropping a clean page from that cache.
             mteBug("swap", "mte-cached-forgets-drop", "tiny-swap", "NoLostTags")
                     .withOrigin("review of " + PatchSubjects.MTE_SWAP)
                     .inDesign(Mte2020Design.CACHED_ONLY));

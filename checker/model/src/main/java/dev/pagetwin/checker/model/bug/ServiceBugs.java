@@ -15,12 +15,24 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 /**
- * Bugs in which hooks misuse the services that the implementation offers them, such as buffers and blocks of tag
- * storage. Only these bugs show that the implementation notices such misuse.
+ * Bugs in which the architecture's hooks misuse a resource that they get from the rest of the kernel. These bugs test
+ * that the misuse is noticed. There are two such resources: buffers for tags, and blocks of dynamic tag storage. A
+ * <i>block</i> is RAM that can hold the tags of several pages. The hooks <i>take</i> a block to keep tags in it, and
+ * <i>release</i> it so that it can hold ordinary data again.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The last three strings are the bug's id, the preset
- * (machine and operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any
- * difference from the specification. The faulty code follows. See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to (only for {@code mteBug});
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates.
+ * </ol>
+ *
+ * <p>{@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through {@code env()}.
+ * {@code inDesign} supplies a whole faulty implementation.
+ *
+ * @see BugBuilder
  */
 final class ServiceBugs {
     private ServiceBugs() {}
@@ -45,26 +57,26 @@ final class ServiceBugs {
                     }),
             // Tag storage hooks never release a block.
             tagStorageBug("tagstorage-hooks-keep-block", "tag-storage+zap", "NoLeakedTagStorage")
-                    .inDesign(hooked(() -> new CountedBlocks() {
+                    .inDesign(withStorageHooks(() -> new CountedBlocks() {
                         @Override
                         protected void release(int block) {}
                     })),
-            // Tag storage hooks release a block with dirty tag lines.
+            // Tag storage hooks release a block while the CPU's cache still holds dirty tags for it.
             tagStorageBug("tagstorage-hooks-release-dirty-block", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
-                    .inDesign(hooked(() -> new CountedBlocks() {
+                    .inDesign(withStorageHooks(() -> new CountedBlocks() {
                         @Override
                         protected void cleanTags(int pfn) {}
                     })),
-            // Tag storage hooks take a block with dirty data lines.
+            // Tag storage hooks take a block while the CPU's cache still holds dirty data for it.
             tagStorageBug("tagstorage-hooks-take-dirty-block", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
-                    .inDesign(hooked(() -> new CountedBlocks() {
+                    .inDesign(withStorageHooks(() -> new CountedBlocks() {
                         @Override
                         protected void cleanData(int block) {}
                     })),
-            // Tag storage hooks keep an unused block under memory pressure.
+            // Tag storage hooks keep an unused block, even when the page allocator asks for it through reclaim().
             tagStorageBug("tagstorage-hooks-ignore-reclaim", "tag-storage+zap", "TeardownFreesAll")
                     .detectedByProgressCheck()
-                    .inDesign(hooked(() -> new CountedBlocks() {
+                    .inDesign(withStorageHooks(() -> new CountedBlocks() {
                         @Override
                         protected void release(int block) {}
 
@@ -72,18 +84,19 @@ final class ServiceBugs {
                         public void reclaim(int block) {}
                     })));
 
-    /** The reference implementation, with its tag storage managed by the given hooks. */
-    private static Design hooked(Supplier<CountedBlocks> designs) {
-        return BugBuilder.referenceWithHooks(designs::get).with(TagStorage.class, k -> {
-            CountedBlocks design = (CountedBlocks) k.arch;
+    /** The correct implementation, except that the given hooks manage its tag storage. */
+    private static Design withStorageHooks(Supplier<CountedBlocks> newHooks) {
+        return BugBuilder.referenceWithHooks(newHooks::get).with(TagStorage.class, k -> {
+            // k is the new kernel, and k.arch is the object that newHooks has just created for it.
+            CountedBlocks hooks = (CountedBlocks) k.arch;
             HookedTagStorage storage =
-                    new HookedTagStorage(k.geometry, k.tuning.claim(), k.frames, design, design.getClass());
-            design.attach(storage.newEnv());
+                    new HookedTagStorage(k.geometry, k.tuning.claim(), k.frames, hooks, hooks.getClass());
+            hooks.attach(storage.newEnv());
             return storage;
         });
     }
 
-    /** Reads the tags into a buffer of the kernel, and copies them from there into the store. */
+    /** Saves a page's tags by way of a temporary buffer from the kernel. Subclasses supply the faulty last part. */
     private abstract static class BufferedSave extends MteSwapTags {
         @Override
         protected boolean save(int pfn, int slot) {
@@ -95,15 +108,22 @@ final class ServiceBugs {
             return storeAndFree(slot, buffer);
         }
 
+        /** Should store the buffer's tags for the slot, and then free the buffer. Returns whether it stored them. */
         protected abstract boolean storeAndFree(int slot, byte[] buffer);
     }
 
-    /** Correct tag storage hooks, which release a block with its last page. */
-    @SuppressWarnings("nullness:initialization.field.uninitialized") // attach comes first
+    /**
+     * Correct tag storage hooks, which the bugs above override. They count the pages that keep their tags in each
+     * block, and release a block when the last of these pages is freed.
+     */
+    @SuppressWarnings("nullness:initialization.field.uninitialized") // attach() sets the fields before any use
     private static class CountedBlocks extends MteSwapTags implements TagStorageHooks {
         private TagStorageEnv storage;
 
-        /** For each block, 0 if it is not taken, and else 1 plus the number of pages that keep their tags in it. */
+        /**
+         * The state of each block, indexed by the block's first PFN. 0 means that the block is not taken. Otherwise the
+         * value is 1 plus the number of pages that keep their tags in the block.
+         */
         private long[] usersPlusOne;
 
         @Override
@@ -151,6 +171,7 @@ final class ServiceBugs {
             storage.releaseBlock(block);
         }
 
+        /** Returns a snapshot for {@link #load}: {@link #usersPlusOne}, followed by the state of the superclass. */
         @Override
         public long[] save() {
             return LongStream.concat(LongStream.of(usersPlusOne), LongStream.of(super.save()))

@@ -19,10 +19,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Shmem bugs that leave the page cache, swap cache and page tables inconsistent.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel. {@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through
+ * {@code env()}.
+ *
+ * @see BugBuilder
  */
 final class ShmemBugs {
     private ShmemBugs() {}
@@ -47,6 +57,7 @@ final class ShmemBugs {
                         @Override
                         protected void moveToPageCache(int off, int slot, int pfn) {
                             addToPageCache(off, pfn);
+                            // swap_free() and folio_free_swap() together free the slot and its saved tags.
                             k.release.swapFree(slot);
                             k.release.freeSwap(pfn);
                             restore(off, slot, pfn);
@@ -57,6 +68,7 @@ final class ShmemBugs {
                     .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected void unuseEntry(int off, int slot, int pfn) {
+                            // The correct method calls restore() first.
                             addToPageCache(off, pfn);
                             k.release.swapFree(slot);
                             k.release.freeSwap(pfn);
@@ -67,6 +79,7 @@ final class ShmemBugs {
                     .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected boolean unchanged(int off, int slot, int pfn) {
+                            // The correct method also tests that the file still has the swap entry at offset "off".
                             return k.frames.slot(pfn) == slot;
                         }
                     }),
@@ -111,6 +124,7 @@ final class ShmemBugs {
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected boolean needsCopy(int mm, int va) {
+                            // The correct method does not copy the PTEs of a shared VMA.
                             return true;
                         }
                     }),
@@ -121,7 +135,7 @@ final class ShmemBugs {
                         @Override
                         protected void moveInFile(int to, int from) {}
                     }),
-            // An untagged mapping of a shmem page clears PG_mte_tagged.
+            // Mapping a shmem page without PROT_MTE clears the page's PG_mte_tagged.
             mteBug("shmem", "shmem-untagged-mapper-hides-tags", "swap+fork+shmem", "ExposedTagsAreValid")
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override

@@ -24,15 +24,24 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Bugs in reserving and releasing dynamic tag storage. A <i>block</i> of tag storage is memory that holds the tags of
- * several other pages. While none of those pages is tagged, the block's own frames may be allocated for ordinary data.
- * The <i>users</i> of a block are the pages that have reserved it. A page must <i>reserve</i>, or <i>claim</i>, its
- * block before it uses tags. Until then its PTE is <i>waiting</i>: PROT_NONE, so that an access faults.
+ * Bugs in reserving and releasing dynamic tag storage. A <i>block</i> of tag storage is RAM that holds the tags of
+ * several other pages. While none of those pages needs tags, the block's own frames may hold ordinary data.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
- * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
- * from the specification. The faulty code follows, as a subclass of one part of the kernel {@code k}. See
- * {@link BugBuilder}.
+ * <p>A page must <i>reserve</i> (or <i>claim</i>) its block before it uses tags, and then counts as a <i>user</i> of
+ * the block. Until then the page's PTE is <i>waiting</i>: it is PROT_NONE, so that an access faults.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel.
+ *
+ * @see BugBuilder
  */
 final class StorageBugs {
     private StorageBugs() {}
@@ -44,8 +53,7 @@ final class StorageBugs {
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected boolean releases(@PfnNo int head, int pages) {
-                            // The correct code also releases the storage of a page that has reserved it but has no tags
-                            // yet.
+                            // The correct method also releases storage that is reserved but holds no tags yet.
                             return frames.tagged(head);
                         }
                     }),
@@ -103,7 +111,8 @@ final class StorageBugs {
                             return true;
                         }
                     }),
-            // A fault migrates a pinned folio when its tag storage is pinned too.
+            // A fault cannot reserve a folio's block, because the data in the block is pinned. The fault then migrates
+            // the folio elsewhere, although the folio is pinned too.
             tagStorageBug("tagstorage-moves-pinned-folio", "tiny-storage-pinned", AGREEMENT)
                     .withOrigin("discussion of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Storage.class, k -> new Storage(k) {
@@ -112,13 +121,14 @@ final class StorageBugs {
                             return false;
                         }
                     }),
-            // A tag storage page is mapped tagged.
+            // A frame of a tag storage block is mapped as tagged, although such a frame has no storage for its own
+            // tags.
             tagStorageBug("tagstorage-tags-storage", "tag-storage+mprotect+migration", AGREEMENT)
                     .withOrigin("RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean hasTagStorage(@PfnNo int pfn) {
-                            // A frame that is itself part of a block has no storage for tags of its own.
+                            // isStorage() says whether the frame is itself part of a block.
                             return super.hasTagStorage(pfn) || k.storage.isStorage(pfn);
                         }
                     }),
@@ -210,7 +220,7 @@ final class StorageBugs {
                             return true;
                         }
                     }),
-            // A tag storage block is allocated for data while it is being reserved.
+            // A frame of a block is allocated for data while the block is being reserved.
             tagStorageBug("tagstorage-data-under-claim", "tag-storage+fork+mprotect", AGREEMENT)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -250,29 +260,28 @@ final class StorageBugs {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {}
                     }),
-            // Only the last page's tag cache lines are cleaned.
+            // The tag cache lines of a freed page are cleaned only if the page is the last user of its block.
             tagStorageBug("tagstorage-cleans-last-page", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {
-                            // visit() tests each block of this folio. "leaving" is the number of the folio's pages that
-                            // use the block. The correct code cleans the lines even if other users remain.
-                            boolean lastUser = visit(
-                                    frames.head(pfn), frames.pages(pfn), (block, leaving) -> users(block) == leaving);
-                            if (lastUser) {
+                            // visit() tests each block that the folio uses: are all its users pages of this folio?
+                            boolean isLastUser = visit(
+                                    frames.head(pfn),
+                                    frames.pages(pfn),
+                                    (block, usersInFolio) -> users(block) == usersInFolio);
+                            if (isLastUser) {
                                 super.invalidateTags(pfn);
                             }
                         }
                     }),
-            // A PTE made PROT_NONE for tag storage stays in its contpte block.
+            // mprotect makes a PTE wait, but does not first unfold the group of contiguous PTEs (contpte) around it.
             tagStorageBug("tagstorage-prot-none-keeps-cont", "tag-storage+contpte", "ContpteBlockIsWhole")
                     .replacing(PageTables.class, k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         public long getAndClear(int mm, @VpnNo int va) {
                             long pte = word(mm, va);
-                            // The correct code first unfolds the PTE's contpte block. word(), exchange() and write()
-                            // access a single PTE and leave its block folded. The bug uses them when an mprotect
-                            // (PROTECTING) is about to make the PTE wait.
+                            // The correct methods unfold. exchange() and write() change a single raw PTE and do not.
                             boolean willWait = k.calls.is(mm, CallKind.PROTECTING)
                                     && VmaFlags.mte(k.mms.vma(mm, va))
                                     && !k.storage.hasStorage(PteCodec.pfn(pte));

@@ -11,11 +11,21 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Bugs in alternative stores for saved tags: compressed, slab-backed and file-backed.
+ * Bugs in three other ways to store the tags of swapped-out pages: compressed, in a slab, or in a file. The compression
+ * is run-length encoding, where a <i>run</i> is a sequence of granules with the same tag.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows. See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates.
+ * </ol>
+ *
+ * <p>{@code replacingHooks} swaps in faulty arm64 hooks for tags.
+ *
+ * @see BugBuilder
  */
 final class StoreBugs {
     private StoreBugs() {}
@@ -24,47 +34,56 @@ final class StoreBugs {
             // Tag compression drops the last of four runs.
             mteBug("swap", "compressed-drops-last-run", "medium", "NoLostTags")
                     .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
-                    .replacingHooks(() -> new MteSwapTags(n -> new CompressedTagStore(n, new DropsFourthRun(n))) {}),
+                    .replacingHooks(() -> new MteSwapTags(StoreBugs::storeThatDropsFourthRun) {}),
             // Tag compression loses a run that covers the whole page.
             mteBug("swap", "compressed-loses-longest-run", "tiny-runs", "NoLostTags")
                     .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean store(int slot, byte[] tags) {
-                            return super.store(slot, isOneRun(tags) ? new byte[tags.length] : tags);
+                            byte[] storedTags = isOneRun(tags) ? new byte[tags.length] : tags;
+                            return super.store(slot, storedTags);
                         }
                     }),
-            // Tags spilled to a file are not read back with their page.
+            // Tags that were moved out to a file are not read back with their page.
             mteBug("swap", "spilled-forgets-staging", "tiny-sync", "ProgramReadsItsTags")
                     .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
-                    .replacingHooks(() -> new MteSpilled(0) {
+                    .replacingHooks(() -> new MteSpilled(/* pages= */ 0) {
+                        // With pages = 0, all saved tags go to the file. stage() should read them back into memory.
                         @Override
                         protected void stage(int slot) {}
                     }),
-            // A freed tag buffer stays in the slot index.
+            // The slab frees a slot's tag buffer, but its index still maps the slot to that buffer.
             mteBug("swap", "slab-keeps-freed-object", "tiny-sync", "NoLeakedTagStorage")
                     .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSwapTags(KeepsFreedObjects::new) {}));
 
+    /** Creates a compressed store with the faulty encoder. {@code tagBytes} is the size of one page's tags. */
+    private static CompressedTagStore storeThatDropsFourthRun(int tagBytes) {
+        return new CompressedTagStore(tagBytes, new DropsFourthRun(tagBytes));
+    }
+
     /** Whether all granules have the same tag. A byte holds two tags. */
     private static boolean isOneRun(byte[] tags) {
+        int firstTag = tags[0] & 0xf;
         byte[] uniform = new byte[tags.length];
-        Arrays.fill(uniform, (byte) ((tags[0] & 0xf) * 0x11));
+        Arrays.fill(uniform, (byte) (firstTag << 4 | firstTag));
         return Arrays.equals(tags, uniform);
     }
 
     /** A run-length encoder that loses the last run of a page with exactly four runs of equal tags. */
     private static final class DropsFourthRun extends TagRuns {
         DropsFourthRun(int tagBytes) {
-            super(2 * tagBytes);
+            super(/* granules= */ 2 * tagBytes);
         }
 
         @Override
-        protected int kept(int found) {
-            return found == 4 ? 3 : found;
+        protected int kept(int runsFound) {
+            return runsFound == 4 ? 3 : runsFound;
         }
     }
 
+    /** A slab that never removes a freed buffer from its index. */
     private static final class KeepsFreedObjects extends SlabTagStore {
         KeepsFreedObjects(int tagBytes) {
             super(tagBytes);

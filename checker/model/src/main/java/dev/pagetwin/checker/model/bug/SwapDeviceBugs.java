@@ -15,10 +15,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Bugs that need more than one swap device.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel. {@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through
+ * {@code env()}.
+ *
+ * @see BugBuilder
  */
 final class SwapDeviceBugs {
     private SwapDeviceBugs() {}
@@ -38,6 +48,7 @@ final class SwapDeviceBugs {
             mteBug("swap", "store-forgets-type", "tiny-devices", "NoLostTags").replacingHooks(() -> new MteSwapTags() {
                 @Override
                 protected long key(int slot) {
+                    // The correct key of the saved tags has the device's number as well as this offset.
                     return slot % env().geometry().slotsPerDevice();
                 }
             }),
@@ -46,7 +57,7 @@ final class SwapDeviceBugs {
                     .replacing(Swapoff.class, k -> new Swapoff(k) {
                         @Override
                         protected boolean inUse(int device) {
-                            return super.inUse(0);
+                            return super.inUse(/* device= */ 0);
                         }
                     }),
             // A slot is allocated on a swap device during its swapoff.
@@ -54,10 +65,15 @@ final class SwapDeviceBugs {
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected @Nullable Rejection canAllocSlots(int slot, int order) {
-                            boolean inSwapoff = slot != Ids.NO_SLOT
+                            // This method returns null to allow the allocation. The correct method requires free slots
+                            // on a device that is on. The bug tests only for free slots if the device is in swapoff.
+                            boolean slotIsInSwapoff = slot != Ids.NO_SLOT
                                     && k.swap.anyDeviceIs(SwapDeviceState.ON)
                                     && k.swap.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF;
-                            return inSwapoff ? k.guards.slotsAreFree(slot, order) : super.canAllocSlots(slot, order);
+                            if (slotIsInSwapoff) {
+                                return k.guards.slotsAreFree(slot, order);
+                            }
+                            return super.canAllocSlots(slot, order);
                         }
                     }),
             // Slot allocation ignores swap device priority.

@@ -16,10 +16,25 @@ import java.util.List;
 /**
  * Bugs in initialising, copying and freeing the tags of resident pages, and in access to them through ptrace.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
+ * <p>A page's tags are correctly initialised in this order: take {@code PG_mte_lock} ({@code tryTagLock}), zero the
+ * tags ({@code zeroTags}), and set {@code PG_mte_tagged} ({@code setTagged}). The hook {@code clearTags} does the first
+ * two.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel. {@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through
+ * {@code env()}. {@code inDesign} supplies a whole faulty implementation. For an {@code mteBugInResults}, the checker
+ * compares only what each step returns, and not the state.
+ *
+ * @see BugBuilder
  */
 final class TagBugs {
     private TagBugs() {}
@@ -65,10 +80,12 @@ final class TagBugs {
                             .with(Mapping.class, k -> new Mapping(k) {
                                 @Override
                                 public boolean waitsForTags(long pte) {
+                                    // The correct method makes set_pte_at wait while another task holds PG_mte_lock.
                                     return false;
                                 }
                             })),
-            // Without the tag lock, a second initialisation wipes stored tags.
+            // Initialisation does not take PG_mte_lock, so a second initialisation wipes tags that a program has
+            // stored.
             mteBug("vma", "tag-init-without-lock", "tiny-tag-init", "ProgramReadsItsTags")
                     .withOrigin("synthetic, based on commit d77e59a8fccd")
                     .replacingHooks(() -> new MteSwapTags() {
@@ -80,7 +97,7 @@ final class TagBugs {
                             }
                         }
                     }),
-            // The task that loses the tag lock still clears the tags.
+            // The task that loses the race for PG_mte_lock still clears the tags.
             mteBug("vma", "tag-init-loser-clears", "tiny-tag-init", "ProgramReadsItsTags")
                     .replacingHooks(ClearsWithoutLock::new),
             // A COW fault copies data but not tags.
@@ -130,6 +147,7 @@ final class TagBugs {
                     .replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override
                         protected byte changed(byte vma, Prot prot, boolean mte) {
+                            // The correct method keeps VM_MTE from the old flags, "vma".
                             return VmaFlags.of(prot, mte);
                         }
                     }),
@@ -144,6 +162,7 @@ final class TagBugs {
                     .replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected boolean followsWrite(long pte) {
+                            // The correct method requires a writable PTE, as FOLL_WRITE does.
                             return PteCodec.isPresent(pte) && PteCodec.prot(pte).readable();
                         }
                     }));

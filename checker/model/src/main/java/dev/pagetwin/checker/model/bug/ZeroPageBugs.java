@@ -10,13 +10,22 @@ import dev.pagetwin.impl.path.vma.Mprotect;
 import java.util.List;
 
 /**
- * Bugs in the shared zero page. Setting {@code PG_mte_tagged} on it is not seeded, because no modelled operation reads
- * its flag.
+ * Bugs in the shared zero page. The list omits one possible bug: setting {@code PG_mte_tagged} on the zero page. That
+ * would have no effect, because the model never reads that page's flag.
  *
- * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
- * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
- * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
- * part of the kernel {@code k}. An {@code mteBugInResults} must show in the result of a step. See {@link BugBuilder}.
+ * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
+ *
+ * <ol>
+ *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the bug's id;
+ *   <li>the name of the machine configuration on which a search finds the bug;
+ *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
+ * </ol>
+ *
+ * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
+ * the kernel. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
+ *
+ * @see BugBuilder
  */
 final class ZeroPageBugs {
     private ZeroPageBugs() {}
@@ -28,6 +37,7 @@ final class ZeroPageBugs {
                     .replacing(Ldg.class, k -> new Ldg(k) {
                         @Override
                         protected int zeroPageTag(int granule) {
+                            // The tag load (LDG) should read 0. The 1 stands for a leftover value.
                             return 1;
                         }
                     }),
@@ -36,6 +46,7 @@ final class ZeroPageBugs {
                     .replacing(ZeroPage.class, k -> new ZeroPage(k) {
                         @Override
                         protected void allocZeroed(int pfn, boolean mte) {
+                            // Allocate without zeroing the tags, but set PG_mte_tagged anyway.
                             super.allocZeroed(pfn, /* mte= */ false);
                             if (mte) {
                                 k.frames.setTagged(pfn);
@@ -47,6 +58,7 @@ final class ZeroPageBugs {
                     .replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override
                         protected long changedZero(long pte, byte vma) {
+                            // The correct method gives the PTE the VMA's new protection and memory type.
                             return pte;
                         }
                     }),
@@ -56,6 +68,7 @@ final class ZeroPageBugs {
                     .replacing(ZeroPage.class, k -> new ZeroPage(k) {
                         @Override
                         protected boolean isUnused(int pfn) {
+                            // The correct method requires an untagged page as well as zero data.
                             return k.frames.data(pfn) == 0;
                         }
                     }));

@@ -13,8 +13,9 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The legal values of one argument of an operation, on a machine of a given size. Parses a value from its text in a
- * counterexample, and lists the legal values in the error message.
+ * The legal values of one argument of a step, such as {@code va} in {@code fault mm=A va=v0}. They depend on the
+ * machine's size: with four virtual pages, they are {@code v0} to {@code v3}. This class parses such a value from a
+ * counterexample. If the value is illegal, the error message lists the legal ones.
  */
 public final class ArgumentValues {
     /**
@@ -26,6 +27,7 @@ public final class ArgumentValues {
     private static final Pattern DECIMAL = Pattern.compile("0|[1-9][0-9]{0,8}");
 
     private final OpKind.Arg arg;
+    /** The legal values, in order. If the argument is optional, the last value is null, which is written "none". */
     private final List<@Nullable Object> values;
 
     public ArgumentValues(OpKind.Arg arg, Bounds bounds) {
@@ -33,7 +35,7 @@ public final class ArgumentValues {
         this.values = arg.domain(bounds);
     }
 
-    /** Parses a value. */
+    /** Parses a value. Returns null for "none". */
     @Nullable
     Object read(Word word) throws CexException {
         Matcher failNth = FAIL_NTH.matcher(word.text());
@@ -50,7 +52,8 @@ public final class ArgumentValues {
     }
 
     /**
-     * Parses a value of a hand-written step, which may be a decimal number as in a call: {@code va=1}, {@code tag=10}.
+     * Parses a value in a step that a person has written. Like {@link #read}, but also accepts a plain decimal number,
+     * such as {@code va=1} for {@code va=v1}.
      *
      * @throws CexException if the word is no value of the argument
      */
@@ -71,30 +74,32 @@ public final class ArgumentValues {
     /** Whether the value is legal. */
     boolean isLegal(@Nullable Object value) {
         String text = OpText.value(arg, value);
-        return indexOf(text) >= 0 || acceptsFailNth() && FAIL_NTH.matcher(text).matches();
+        boolean isListed = indexOf(text) >= 0;
+        return isListed || (acceptsFailNth() && FAIL_NTH.matcher(text).matches());
     }
 
     /**
-     * Whether the argument may name the allocation that fails. Only {@code tagalloc} may, since saving tags is the only
-     * step in which a design can allocate several times.
+     * Whether the argument accepts the values of {@link #FAIL_NTH}. Only {@code tagalloc} does, which says whether the
+     * allocations for saving tags fail. No other step can allocate several times.
      */
     private boolean acceptsFailNth() {
         return arg.name().equals("tagalloc");
     }
 
     /**
-     * The index of the value with this text, or -1. There may be many values, so the search starts near the number at
-     * the end of the text, such as 17 for {@code v17}, and wraps around.
+     * The index in {@link #values} of the value with this text, or -1. The list can be long, so the search starts where
+     * the value probably is: for {@code v17}, near index 17. It wraps around at the end of the list.
      */
     private int indexOf(String text) {
-        int number = 0;
+        int trailingNumber = 0;
         // Parse the digits at the end of the text. Any other character resets the number.
-        for (char digit : text.toCharArray()) {
-            number = Character.isDigit(digit) ? 10 * number + digit - '0' : 0;
+        for (char c : text.toCharArray()) {
+            trailingNumber = Character.isDigit(c) ? 10 * trailingNumber + c - '0' : 0;
         }
+        // Start one position early: in a list that counts from 1, the value 17 has the index 16.
+        long start = trailingNumber - 1L;
         for (int i = 0; i < values.size(); i++) {
-            // Start one position early, since some lists count from 1.
-            int index = Math.floorMod(number - 1L + i, values.size());
+            int index = Math.floorMod(start + i, values.size());
             if (text(index).equals(text)) {
                 return index;
             }

@@ -16,21 +16,16 @@ import dev.pagetwin.spec.tagstorage.RegionText;
 import java.util.List;
 
 /**
- * Reads the two fields that describe the machine, in a counterexample file or a step file. {@code bounds} gives the
- * machine's sizes, and {@code profile} says how its kernel and hardware behave:
+ * Parses the two lines of a counterexample that describe the modelled machine. {@code bounds} gives the machine's
+ * sizes, and {@code profile} says how its kernel and hardware behave:
  *
  * <pre>
  * bounds   small-mix mms=2 vas=2 pages=3 slots=2 granules=2 tags=3 data=2
  * profile  save=writeback slotcache=on device=sync
  * </pre>
  *
- * <p>The caller reads the name of the field and of the preset. The methods here get the {@code key=value} words.
- *
- * <p>The sizes count processes ({@code mms}), pages of an address space ({@code vas}), page frames ({@code pages}),
- * swap slots, tags per page ({@code granules}), and the values that a tag and a page's data can have. Optional sizes
- * give the pages of the shmem file ({@code offsets}), the order of large folios, the swap devices, and the PTEs of a
- * contpte block ({@code cont}). On a machine with dynamic tag storage, {@code regions} says which frames hold the tags
- * of which data pages, and {@code ratio} says how many data pages share one such frame.
+ * <p>The caller reads the start of each line, including the configuration's name ({@code small-mix}). The methods here
+ * read the {@code key=value} words. A file of hand-written steps can have the same two lines.
  */
 public final class BoundsReader {
     /**
@@ -67,12 +62,26 @@ public final class BoundsReader {
     private static final int MAX_RATIO = 64;
 
     /**
-     * The values that {@code claim=} may have, which says when a page reserves its tag storage. The default is written
-     * by leaving the key out.
+     * The values that {@code claim=} may have. With dynamic tag storage, that key says when RAM is reserved for tags.
+     * The default, {@code ON_DEMAND}, is written by leaving the key out.
      */
     private static final Claim[] NON_DEFAULT_CLAIMS = {Claim.WHEN_TAGGED, Claim.ALWAYS};
 
-    /** The numbers of a {@code bounds} field. {@link Bounds} explains each component. */
+    /**
+     * The numbers of a {@code bounds} field.
+     *
+     * @param mms the number of processes
+     * @param vas the number of pages in an address space
+     * @param pages the number of page frames
+     * @param slots the number of swap slots
+     * @param granules the number of tags in a page
+     * @param tags the number of values that a tag can have
+     * @param data the number of values that a page's data can have
+     * @param offsets the number of pages in the shmem file, or 0 without shmem
+     * @param order the order of large folios, or 0 without large folios
+     * @param devices the number of swap devices
+     * @param cont the number of PTEs in a contpte block, or 0 without contpte
+     */
     record Sizes(
             int mms,
             int vas,
@@ -130,8 +139,8 @@ public final class BoundsReader {
     }
 
     /**
-     * Reads the number of swap devices. Each device gets the same number of slots. That number must be a multiple of
-     * the size of a large folio, since a folio's slots lie on one device.
+     * Parses the number of swap devices. The slots must divide evenly among the devices. Each device must also hold a
+     * whole number of large folios, since all slots of a folio lie on one device.
      */
     private static int parseDeviceCount(Word word, int slots, int order) throws CexException {
         int devices = word.parseNumber(2, Math.min(slots, Bounds.MAX_DEVICES));
@@ -158,7 +167,11 @@ public final class BoundsReader {
         return Math.min(Bounds.MAX_ORDER, log2OfPages);
     }
 
-    /** Parses the optional tag storage regions at the end of the line. */
+    /**
+     * Parses the optional end of the line, which only a machine with dynamic tag storage has. Such a machine keeps tags
+     * in ordinary page frames. {@code ratio} says how many data pages share one of these frames. {@code regions} says
+     * which frames hold the tags of which data pages.
+     */
     static List<Region> readRegions(WordCursor words, Sizes sizes) throws CexException {
         if (!words.nextHasKey("ratio")) {
             words.requireEndOfLine();
@@ -196,7 +209,7 @@ public final class BoundsReader {
             // Only check the value. "on" is the only legal value, since "off" is written by leaving the key out.
             FieldCursor.parseChoice(nextProfileValue(words, "scrub"), new String[] {"on"}, text -> text);
         }
-        // If the next word is not cpu=, it must be claim=. An unknown word thus gets the error for a malformed claim=.
+        // Only claim= and cpu= can follow. An unknown word is parsed as claim=, which then reports the error.
         boolean expectsClaim = words.hasMore() && !words.nextHasKey("cpu");
         Claim claim = Claim.ON_DEMAND;
         if (expectsClaim) {
@@ -219,7 +232,7 @@ public final class BoundsReader {
      * Refuses a machine that has both scrub=on and regions. With scrub=on the kernel zeroes the tags of every new page,
      * but with regions a new page may have no storage for its tags yet.
      *
-     * @throws CexException at {@code place}, for such a machine
+     * @throws CexException for such a machine; the error points at the word {@code place}
      */
     public static void requireStorageForScrub(Bounds bounds, Word place) throws CexException {
         if (bounds.profile().scrub() && !bounds.regions().isEmpty()) {

@@ -44,12 +44,14 @@ import java.util.regex.Pattern;
  * ---
  * </pre>
  *
- * <p>{@link Counterexample} says what the fields mean. {@code harm} and {@code why} are optional. {@link CexPrinter}
- * writes the format.
+ * <p>{@code design} is the implementation under test, and {@code bug} is the bug that was planted in it, if any.
+ * {@code bounds} and {@code profile} describe the machine. {@code diverge} gives the first step after which the
+ * implementation is wrong, and the differences from the specification. The optional {@code harm} says what a program
+ * would notice, and the optional {@code why} gives the cause. {@link Counterexample} explains the other fields.
  *
- * <p>The parser reads through three cursors. {@link LineCursor} moves through the lines, {@link FieldCursor} through
- * the fields in their fixed order, and {@link WordCursor} through the words of one field.
- * {@code word.unexpected(expected)} makes an error at that word, which says what was found and what was expected.
+ * <p>The parser reads through three cursors. {@link LineCursor} moves through the lines, and {@link WordCursor} through
+ * the words of one line. {@link FieldCursor} knows the fixed order of the fields, so its methods take no field name.
+ * {@code word.unexpected(expected)} makes an error that says which word was found and what was expected.
  */
 public final class CexParser {
     /** Matches the {@code harm} field. The groups are the step, the violated property, and a sentence. */
@@ -58,7 +60,7 @@ public final class CexParser {
     private final LineCursor lines;
     private final FieldCursor fields;
 
-    /** The machine of a counterexample: the name of its configuration, and its sizes and settings. */
+    /** The machine of a counterexample: the name of its configuration (the preset), and its sizes and settings. */
     private record PresetAndBounds(String preset, Bounds bounds) {}
 
     private CexParser(LineCursor lines) {
@@ -80,6 +82,7 @@ public final class CexParser {
         String bug = fields.readName("the id of a bug, or none");
         PresetAndBounds machine = readBoundsAndProfile();
         Compare compare = fields.readChoice(Compare.values(), ValueText::text);
+        // The field "verdict".
         FailureClass failure = fields.readChoice(FailureClass.values(), FailureClass::verdict);
         List<String> broken = readBrokenProperties();
         Minimal minimal = readMinimal();
@@ -91,11 +94,16 @@ public final class CexParser {
         List<String> description = reader.readDescription(lines);
         List<Step> steps = reader.readSteps(lines);
 
-        // The footer. Any steps after the failing step lead to the harm that user space sees.
+        // The footer.
         int failingStep = readFailingStep(steps.size());
         List<Difference> differences = DifferenceReader.readDifferences(lines);
         boolean hasHarm = fields.isNextPresentElseSkip();
-        End end = hasHarm ? new End(steps.subList(failingStep, steps.size()), readHarm(steps.size())) : null;
+        End end = null;
+        if (hasHarm) {
+            // A program may notice the failure only after further steps. An End holds those steps and the harm.
+            List<Step> stepsAfterFailure = steps.subList(failingStep, steps.size());
+            end = new End(stepsAfterFailure, readHarm(steps.size()));
+        }
         boolean hasWhy = !lines.nextStartsWith(CexPrinter.SECTION_SEPARATOR);
         String why = hasWhy ? fields.readFreeText("the root cause in a sentence") : "";
         readSeparator();
@@ -123,8 +131,11 @@ public final class CexParser {
         Word presetWord = words.next();
         String preset = FieldCursor.parsePresetName(presetWord);
         BoundsReader.Sizes sizes = BoundsReader.readSizes(words);
+        // The line may end with the regions of RAM that hold tags.
         List<Region> regions = BoundsReader.readRegions(words, sizes);
-        Bounds bounds = sizes.toBounds(BoundsReader.readProfile(fields.next())).withRegions(regions);
+        WordCursor profileWords = fields.next();
+        Bounds bounds = sizes.toBounds(BoundsReader.readProfile(profileWords)).withRegions(regions);
+        // The setting scrub=on, which zeroes the tags of every new page, cannot be combined with regions.
         BoundsReader.requireStorageForScrub(bounds, presetWord);
         return new PresetAndBounds(preset, bounds);
     }
@@ -167,7 +178,7 @@ public final class CexParser {
         return broken;
     }
 
-    /** Adds a name to {@code broken}, unless it is malformed or repeated. An error points at {@code word}. */
+    /** Adds a name to {@code broken}. Throws an error at {@code word} if the name is malformed or repeated. */
     private static void addProperty(Word word, String name, List<String> broken) throws CexException {
         if (!CexTextRules.isPropertyName(name)) {
             throw word.unexpected("the name of a property" + (broken.isEmpty() ? ", or none" : ""));
@@ -178,7 +189,7 @@ public final class CexParser {
         broken.add(name);
     }
 
-    /** Reads the {@code minimal} field. */
+    /** Reads the {@code minimal} field, which says how far the counterexample was shrunk. */
     private Minimal readMinimal() throws CexException {
         Word phrase = fields.next().restAsPhrase();
         Minimal minimal = Minimal.parse(phrase.text());
@@ -199,15 +210,15 @@ public final class CexParser {
      * Reads the {@code diverge} field, and returns the number of the failing step. Without a {@code harm} field, that
      * must be the last step. With a {@code harm} field it may be any step, and the steps after it lead to the harm.
      */
-    private int readFailingStep(int steps) throws CexException {
+    private int readFailingStep(int lastStep) throws CexException {
         WordCursor words = fields.next();
         Word step = words.next();
         if (!step.is("step")) {
-            throw step.unexpected("step " + steps);
+            throw step.unexpected("step " + lastStep);
         }
         Word number = words.next();
         boolean hasHarm = lines.hasField("harm");
-        int failingStep = hasHarm ? number.parseNumber(1, steps) : steps;
+        int failingStep = hasHarm ? number.parseNumber(1, lastStep) : lastStep;
         if (!number.is(String.valueOf(failingStep))) {
             throw number.unexpected(failingStep + ", the last step");
         }
@@ -220,12 +231,15 @@ public final class CexParser {
         Word phrase = fields.next().restAsPhrase();
         Matcher parts = HARM.matcher(phrase.text());
         boolean namesLastStep = parts.matches() && String.valueOf(lastStep).equals(parts.group(1));
-        if (!namesLastStep
-                || !CexTextRules.isFreeText(String.valueOf(parts.group(3)), CexLimits.MAX_DESCRIPTION_LENGTH)) {
+        boolean isValid = namesLastStep
+                && CexTextRules.isFreeText(String.valueOf(parts.group(3)), CexLimits.MAX_DESCRIPTION_LENGTH);
+        if (!isValid) {
             throw phrase.unexpected(
                     "such as 'step " + lastStep + ", NoLostTags: the tags that A stored at v0 are lost'");
         }
         FieldCursor.requireFitsOnLine(phrase, CexTextRules.length(phrase.text()));
-        return HarmReader.read(String.valueOf(parts.group(2)), String.valueOf(parts.group(3)));
+        String property = String.valueOf(parts.group(2));
+        String sentence = String.valueOf(parts.group(3));
+        return HarmReader.read(property, sentence);
     }
 }

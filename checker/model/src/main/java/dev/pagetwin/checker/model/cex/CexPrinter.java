@@ -14,9 +14,12 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Prints a counterexample in its canonical form; {@link CexParser} shows an example. The columns of the steps have
- * fixed widths, so changing a step gives a one-line diff. Text wider than {@link CexLimits#WRAP_WIDTH} continues on an
- * indented line.
+ * Prints the text of a counterexample file; {@link CexParser} shows an example. The file has three sections. The header
+ * names the implementation under test and the machine. The steps follow. The footer says where the implementation went
+ * wrong, and what harm that does.
+ *
+ * <p>The columns of the steps have fixed widths, so changing a step gives a one-line diff. Text wider than
+ * {@link CexLimits#WRAP_WIDTH} continues on an indented line.
  */
 public final class CexPrinter {
     static final int VERSION = 2;
@@ -26,7 +29,7 @@ public final class CexPrinter {
 
     private static final int OP_NAME_WIDTH = 21;
     private static final int ARGUMENTS_WIDTH = 34;
-    private static final String INDENTATION = " ".repeat(CexLimits.FIELD_NAME_WIDTH);
+    private static final String CONTINUATION_INDENT = " ".repeat(CexLimits.FIELD_NAME_WIDTH);
 
     private final StringBuilder out = new StringBuilder();
 
@@ -88,7 +91,7 @@ public final class CexPrinter {
         return String.join(" ", words);
     }
 
-    /** Formats the machine's options, such as {@code save=unmap}. The last three are left out at their defaults. */
+    /** Formats the machine's options, such as {@code save=unmap}. Omits scrub, claim and cpu at their defaults. */
     public static String formatProfile(Profile profile) {
         List<String> words = new ArrayList<>();
         words.add("save=" + ValueText.text(profile.save()));
@@ -106,7 +109,7 @@ public final class CexPrinter {
         return String.join(" ", words);
     }
 
-    /** Prints the description, and then a line for each step. */
+    /** Prints the description as comment lines, and then a line for each step. */
     private void printSteps(Counterexample cex) {
         for (String text : cex.description()) {
             printLine(text.isEmpty() ? "#" : "# " + text);
@@ -123,7 +126,8 @@ public final class CexPrinter {
         String args = OpText.args(step.op());
         String result = "= " + step.result().text();
         String row = numberAndName + pad(args, ARGUMENTS_WIDTH) + "  " + result;
-        // If the row is too wide, drop the padding of the arguments, or else put the result on its own line.
+        // A row that is too wide is split into the arguments and the result. Without arguments it only loses its
+        // padding.
         if (row.length() <= CexLimits.WRAP_WIDTH) {
             printLine(row);
         } else if (args.isEmpty()) {
@@ -137,6 +141,7 @@ public final class CexPrinter {
     private void printFooter(Counterexample cex) {
         printField("diverge", "step " + cex.divergence().step());
         printDifferences(cex.divergence().differences());
+        // The optional end says what a program would notice, perhaps only after further steps.
         Counterexample.End end = cex.end();
         if (end != null) {
             Harm harm = end.harm();
@@ -147,7 +152,10 @@ public final class CexPrinter {
         }
     }
 
-    /** Prints where the implementation differs from the specification: as a table, if all its rows fit the width. */
+    /**
+     * Prints where the implementation differs from the specification. Each difference has a path, which names a part of
+     * the state, and that part's value on each side. The differences form a table if all its rows fit the width.
+     */
     private void printDifferences(List<Difference> differences) {
         int pathWidth = longest(differences, Difference::path);
         int specWidth = longest(differences, Difference::spec);
@@ -169,8 +177,9 @@ public final class CexPrinter {
         printLine("  " + difference.path());
         for (String side : List.of("spec " + difference.spec(), "impl " + difference.impl())) {
             List<String> rows = CexTextWrapper.wrap("", side, CexLimits.WRAP_WIDTH - CexLimits.FIELD_NAME_WIDTH);
+            // The first row gets a short indentation, and any further rows a deeper one.
             printLine(CexLimits.COLUMN_INDENTATION + rows.get(0));
-            rows.stream().skip(1).map(INDENTATION::concat).forEach(this::printLine);
+            rows.stream().skip(1).map(CONTINUATION_INDENT::concat).forEach(this::printLine);
         }
     }
 

@@ -8,9 +8,6 @@ import java.util.regex.Pattern;
  * Says which characters and names a counterexample file may contain, and converts other text to fit.
  * {@link CexParser} shows an example file. The parser and the constructor of {@link Counterexample} apply the same
  * rules, so that whatever is printed can be parsed again. {@link CexLimits} has the maximum lengths.
- *
- * <p>The <em>description</em> is the block of comment lines above the steps. A <em>difference</em> is a line of the
- * footer, whose <em>columns</em> give a part of the state and its value in the specification and in the implementation.
  */
 public final class CexTextRules {
     /** A name in kebab case, such as {@code tiny-swap}. */
@@ -33,8 +30,8 @@ public final class CexTextRules {
     }
 
     /**
-     * Whether this names a design. The name may contain a version, as in {@code linux-6.12}, and parameters may follow
-     * it.
+     * Whether this can name a design, which is an implementation under test. The name may contain a version, as in
+     * {@code linux-6.12}. Parameters may follow it, as in {@code tag-pool(8,true)}.
      */
     static boolean isDesignName(String text) {
         String name = DesignParameters.withoutParameters(text);
@@ -63,22 +60,25 @@ public final class CexTextRules {
                 };
     }
 
-    /** Whether this is valid free text. It must be visible and not empty, with no outer or double spaces. */
+    /**
+     * Whether this is valid free text, such as a title. It must be non-empty, have only visible characters, and have no
+     * leading, trailing or double spaces.
+     */
     static boolean isFreeText(String text, int maxLength) {
         return isDescriptionLine(text, maxLength) && !text.isEmpty() && text.charAt(0) != ' ' && !text.contains("  ");
     }
 
     /**
-     * Whether this is a valid line of a description. It must have only visible characters, and no trailing space. It
-     * may be empty or indented.
+     * Whether this is a valid line of the description, which is the block of comment lines above the steps. The line
+     * must have only visible characters, and no trailing space. It may be empty or indented.
      */
     static boolean isDescriptionLine(String text, int maxLength) {
         return length(text) <= maxLength && text.codePoints().allMatch(CexTextRules::isVisible) && !text.endsWith(" ");
     }
 
     /**
-     * Whether this is a valid column of a difference. It must be ASCII, and have no double spaces, since double spaces
-     * separate the columns.
+     * Whether this is a valid column in the table that shows how the implementation differs from the specification. A
+     * column must be ASCII. It must have no double spaces, since double spaces separate the columns.
      */
     static boolean isColumn(String text, int maxLength) {
         return isFreeText(text, maxLength) && isAscii(text);
@@ -105,8 +105,9 @@ public final class CexTextRules {
      * Returns "design" if nothing is left of the name.
      */
     public static String toKebabCase(String text, int maxLength) {
-        // Splits camel case, and turns each run of other characters into a hyphen: "TagPool_2" becomes "tag-pool-2".
-        String words = text.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "-")
+        // For example, "TagPool_2" becomes "Tag-Pool_2", then "tag-pool_2", and then "tag-pool-2".
+        String splitAtCapitals = text.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "-");
+        String words = splitAtCapitals
                 .toLowerCase(Locale.ROOT)
                 .replaceAll("[^a-z0-9]+", "-")
                 .replaceAll("^-", "");

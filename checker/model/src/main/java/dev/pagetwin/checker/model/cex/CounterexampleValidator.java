@@ -20,7 +20,7 @@ final class CounterexampleValidator {
         requireValid("title", title, isFieldValue(title));
         requireValid("design", design, CexTextRules.isDesignName(design));
         if (bug != null) {
-            // A file says "none" if it has no seeded bug, so no bug may have that name.
+            // The file says "bug none" if no bug was planted in the implementation, so no bug may have that name.
             requireValid("bug", bug, CexTextRules.isName(bug) && !bug.equals("none"));
         }
         requireValid("preset", preset, CexTextRules.isPresetName(preset));
@@ -40,7 +40,12 @@ final class CounterexampleValidator {
         }
     }
 
-    /** Checks the steps up to the failure, and then the optional end: the further steps and the harm that they do. */
+    /**
+     * Checks the steps up to the failure, and then the optional {@code end}.
+     *
+     * @param bounds the machine's sizes, which limit the arguments of the steps
+     * @param end the harm that a program would notice, and any further steps that lead to it; or null
+     */
     static void checkSteps(Bounds bounds, List<Step> steps, @Nullable End end) {
         requireValid("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= CexLimits.MAX_STEPS);
         requireValid("steps", steps.toString(), StepReader.canBeReadBack(bounds, steps));
@@ -51,7 +56,7 @@ final class CounterexampleValidator {
         }
     }
 
-    /** Checks that the failure is at the last step, and that the violated properties fit the field "breaks". */
+    /** Checks that the failure is at the last step, and that the field "breaks" can list the violated properties. */
     static void checkDivergence(Divergence divergence, int lastStep) {
         requireValid("step", "step " + divergence.step(), divergence.step() == lastStep);
         String breaks = String.join(", ", divergence.broken());

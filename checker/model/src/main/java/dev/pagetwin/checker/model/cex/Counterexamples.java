@@ -34,8 +34,9 @@ public final class Counterexamples {
     private Counterexamples() {}
 
     /**
-     * Returns the directory of the committed counterexamples. It is below the system property {@code pagetwin.root} if
-     * that is set. Otherwise it is in the working directory if it exists there, and else in the jar.
+     * Returns the directory of the committed counterexamples. If the system property {@code pagetwin.root} is set, this
+     * is {@code counterexamples} below that root. Otherwise it is {@code ./counterexamples}. If that does not exist, it
+     * is the copy that is bundled in the jar.
      */
     public static Path directory() {
         String root = System.getProperty("pagetwin.root");
@@ -87,8 +88,8 @@ public final class Counterexamples {
      */
     public static Counterexample parse(String file, byte[] bytes) throws CexException {
         Counterexample cex = parseFileOrMail(file, bytes);
-        // Printing pads the columns, so a file within the limit might be too long to save again. Refuse such a file. A
-        // small file needs no trial print: it would fit even if each byte grew to a line of the maximum length.
+        // Printing pads the columns, so a file can grow when it is saved again. Refuse a file that would then exceed
+        // the limit. A small file need not be printed to find out: it would fit even if each byte grew to a full line.
         boolean isSmallFile = bytes.length < CexLimits.MAX_FILE_BYTES / CexLimits.MAX_LINE_LENGTH;
         int canonicalBytes = isSmallFile ? 0 : toUtf8(cex).length;
         if (canonicalBytes > CexLimits.MAX_FILE_BYTES) {
@@ -111,9 +112,9 @@ public final class Counterexamples {
         } catch (CexException e) {
             failure = e;
         }
-        // If nothing below parses either, one error must be reported. If the input starts like a plain file, that is
-        // the error above. For an email it is the error of the first counterexample in it.
-        boolean isErrorChosen = lines.startsLikePlainFile();
+        // If no part of the email parses either, one error is thrown. For input that starts like a plain file, keep the
+        // error above. Otherwise replace it once, with the error of the first counterexample in the email.
+        boolean keepsFailure = lines.startsLikePlainFile();
         for (String text : MimeDecoder.decode(file, bytes)) {
             // Find a counterexample in this part of the email, and remove its quote marks. Null if there is none.
             LineCursor unquoted = Unquoter.findCounterexample(file, text);
@@ -123,10 +124,10 @@ public final class Counterexamples {
             try {
                 return CexParser.parse(unquoted);
             } catch (CexException e) {
-                if (!isErrorChosen) {
+                if (!keepsFailure) {
                     failure = e;
+                    keepsFailure = true;
                 }
-                isErrorChosen = true;
             }
         }
         throw failure;

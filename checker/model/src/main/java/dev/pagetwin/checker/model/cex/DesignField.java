@@ -9,20 +9,24 @@ import dev.pagetwin.impl.arch.DesignHooks;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Converts between a design and the {@code design} field of a counterexample. The field holds the design's name in
- * kebab case, and its parameters, such as {@code tag-pool(8,true)}.
+ * Converts between a design (an implementation under test) and the {@code design} field of a counterexample file. The
+ * field holds the design's name in kebab case, followed by any parameters, as in {@code tag-pool(8,true)}.
+ *
+ * <p>There are three kinds of design: built-in designs ({@link Designs}), sample classes of pagetwin's own test suite
+ * ({@link SuiteDesigns}), and a user's classes. The first two kinds can be loaded from the field alone.
  */
 public final class DesignField {
     private DesignField() {}
 
     /**
-     * Returns the field for this design. A user's class gets the prefix {@code my-} if its name is that of a design
-     * which comes with the checker, since the file would otherwise replay on the wrong design.
+     * Returns the field for this design. If a user's class has the same name as a built-in or sample design, the field
+     * gets the prefix {@code my-}. Otherwise a replay of the file would load the wrong design.
      */
     public static String of(Design design) {
         String className = DesignParameters.withoutParameters(design.name());
         String parameters = DesignParameters.parameterListOf(design.name());
         String field = CexTextRules.toKebabCase(className, CexLimits.MAX_NAME_LENGTH) + parameters;
+        // resolveNameClash() adds "my-" for a user's class, and leaves the name of a built-in design unchanged.
         if (Designs.named(field) != null) {
             return design.origin().resolveNameClash(field);
         }
@@ -31,7 +35,7 @@ public final class DesignField {
     }
 
     /**
-     * Returns the built-in design or the one of {@link SuiteDesigns} that a field names. Null for a user's design.
+     * Returns the built-in or sample design that a field names. Returns null for a user's design.
      *
      * @throws BadInput if the design cannot take the field's parameters
      */
@@ -44,7 +48,7 @@ public final class DesignField {
         return hooks == null ? null : SuiteDesigns.load(hooks, DesignParameters.parameterListOf(field));
     }
 
-    /** The sample design of pagetwin's own test suite that a field names, or null. */
+    /** The class of the sample design that a field names, or null. */
     private static @Nullable Class<? extends DesignHooks> suiteClass(String field) {
         String name = DesignParameters.withoutParameters(field);
         for (Class<? extends DesignHooks> hooks : SuiteDesigns.CLASSES) {
@@ -57,18 +61,20 @@ public final class DesignField {
     }
 
     /**
-     * Refuses to run a file on the class that it was recorded with, but with other parameters: it might pass for that
-     * reason alone. A file of another design may always run, as it is then just a list of steps.
+     * Refuses to replay a counterexample on its own design class with different parameters. The replay might pass only
+     * because the parameters differ, and so suggest that the bug is fixed. A replay on another class is always allowed.
      *
      * @throws BadInput if the file was recorded on this design with other parameters
      */
     public static void requireSameParameters(Counterexample cex, Design design) {
         String given = of(design);
-        boolean isBuiltIn = cex.bug() != null || Designs.named(cex.design()) != null;
+        String recorded = cex.design();
+        // A file that names a planted bug counts as recorded on a built-in design. Such files are not checked.
+        boolean isRecordedOnBuiltIn = cex.bug() != null || Designs.named(recorded) != null;
         boolean isSameClass =
-                DesignParameters.withoutParameters(given).equals(DesignParameters.withoutParameters(cex.design()));
-        if (!isBuiltIn && isSameClass && !given.equals(cex.design())) {
-            throw new BadInput(cex.id() + ": found the design " + given + ", expected the file's " + cex.design()
+                DesignParameters.withoutParameters(given).equals(DesignParameters.withoutParameters(recorded));
+        if (!isRecordedOnBuiltIn && isSameClass && !given.equals(recorded)) {
+            throw new BadInput(cex.id() + ": found the design " + given + ", expected the file's " + recorded
                     + "; give the same parameters, or edit the file's design line");
         }
     }

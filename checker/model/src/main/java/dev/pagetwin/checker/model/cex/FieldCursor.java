@@ -46,7 +46,7 @@ final class FieldCursor {
         return words;
     }
 
-    /** Whether the next, optional field is present. Advances past it if absent. */
+    /** Whether the file has the optional field that is due next. If not, the cursor moves on to the following name. */
     boolean isNextPresentElseSkip() {
         boolean present = lines.nextStartsWith(NAMES.get(nextIndex) + " ");
         if (!present) {
@@ -63,7 +63,7 @@ final class FieldCursor {
         return name;
     }
 
-    /** Reads the next field, whose value is the name of a design. */
+    /** Reads the next field, whose value names a design (an implementation under test). */
     String readDesignName() throws CexException {
         WordCursor words = next();
         Word word = words.next();
@@ -75,7 +75,7 @@ final class FieldCursor {
         return word.text();
     }
 
-    /** Validates a token as a name. */
+    /** Returns the word's text, if it is a valid name. */
     static String parseName(Word word, String expected) throws CexException {
         if (!CexTextRules.isName(word.text())) {
             throw word.unexpected(expected + " (a-z, 0-9 and -, at most " + CexLimits.MAX_NAME_LENGTH + ")");
@@ -83,6 +83,7 @@ final class FieldCursor {
         return word.text();
     }
 
+    /** Returns the word's text, if it can name a preset (a machine configuration, such as {@code swap+fork}). */
     static String parsePresetName(Word word) throws CexException {
         if (!CexTextRules.isPresetName(word.text())) {
             throw word.unexpected(
@@ -101,7 +102,7 @@ final class FieldCursor {
         return phrase.text();
     }
 
-    /** Rejects a value too long for a canonical line. */
+    /** Rejects a value that would not fit on one line together with its field's name. */
     static void requireFitsOnLine(Word value, int length) throws CexException {
         if (length > CexLimits.MAX_VALUE_LENGTH) {
             throw value.unexpected(length + " characters", "at most " + CexLimits.MAX_VALUE_LENGTH);
@@ -116,7 +117,7 @@ final class FieldCursor {
         return value;
     }
 
-    /** Parses a token as one of the given values. */
+    /** Returns the choice that the word names. {@code text} gives the word for each choice. */
     static <T> T parseChoice(Word word, T[] choices, Function<T, String> text) throws CexException {
         for (T value : choices) {
             if (word.is(text.apply(value))) {

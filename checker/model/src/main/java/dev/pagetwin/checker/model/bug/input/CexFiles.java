@@ -24,12 +24,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finds, reads and writes the counterexample files that a user names on the command line. An argument may be a path,
- * {@code -} for standard input, or the name of a seeded bug. A seeded bug is a deliberate bug for testing the checker,
- * and its name stands for its file in the project. Every problem becomes a {@link BadInput} with a message for the
- * user.
+ * {@code -} for standard input, or the name of a seeded bug. A seeded bug is a deliberate bug for testing the checker;
+ * its name stands for its counterexample file in the repository. Every problem becomes a {@link BadInput} with a
+ * message for the user.
  *
- * <p>There are two kinds of counterexample. One lists the <i>steps</i> of pagetwin's Java model, and is parsed here.
- * The other lists system calls for a real kernel, may be embedded in a mail, and is only recognised here.
+ * <p>There are two kinds of counterexample. One lists steps of pagetwin's Java model. The other lists system calls for
+ * a real kernel. This class parses the first kind, and only recognises the second. Either kind may come inside a mail.
  */
 public final class CexFiles {
     private CexFiles() {}
@@ -44,9 +44,8 @@ public final class CexFiles {
     }
 
     /**
-     * The unparsed bytes of a counterexample, which has either model steps or a real kernel's system calls. The caller
-     * must look at the bytes to choose a parser. They are kept in memory for that, because standard input can be read
-     * only once.
+     * The unparsed bytes of a counterexample of either kind. The caller first asks {@link #hasSystemCalls} and then
+     * chooses a parser. The bytes are kept in memory in between, because standard input can be read only once.
      */
     public record Input(String name, byte[] bytes) {
         /**
@@ -56,13 +55,15 @@ public final class CexFiles {
          */
         public boolean hasSystemCalls() {
             try {
-                // Look for the first line of a kernel's counterexample in each part of the mail; a plain file is a
-                // single part. Mailers may turn spaces into non-breaking spaces (U+00A0), so turn them back. An
-                // oversized input gives false, and parseSteps() then reports it.
-                return bytes.length <= Counterexamples.MAX_BYTES
-                        && MimeDecoder.decode(name, bytes).stream()
-                                .flatMap(text -> text.replace('\u00a0', ' ').lines())
-                                .anyMatch(Counterexamples.SYSCALLS_HEADER.asMatchPredicate());
+                if (bytes.length > Counterexamples.MAX_BYTES) {
+                    // parseSteps() will report the oversized input.
+                    return false;
+                }
+                // Look for the first line of a kernel's counterexample in each part of the mail. A plain file counts as
+                // a single part. Mailers may turn spaces into non-breaking spaces (U+00A0), so turn them back.
+                return MimeDecoder.decode(name, bytes).stream()
+                        .flatMap(text -> text.replace('\u00a0', ' ').lines())
+                        .anyMatch(Counterexamples.SYSCALLS_HEADER.asMatchPredicate());
             } catch (CexException e) {
                 throw new BadInput(String.valueOf(e.getMessage()));
             }
@@ -103,15 +104,13 @@ public final class CexFiles {
         } catch (NoSuchFileException e) {
             String name = file.toString();
             boolean looksLikeBugName = name.matches("[a-z0-9-]+");
-            // The error for an unknown bug suggests similar names, and refers to the command "list bugs".
-            throw looksLikeBugName
-                    ? BadInput.unknown(
-                            "FILE",
-                            name,
-                            "a file or the name of a bug",
-                            SeededBugs.ALL.stream().map(SeededBug::id).toList(),
-                            "list bugs")
-                    : new BadInput(file + ": cannot be read, " + Output.reason(e));
+            if (!looksLikeBugName) {
+                throw new BadInput(file + ": cannot be read, " + Output.reason(e));
+            }
+            // This error suggests a similar name, and refers to the command that lists all bugs.
+            List<String> bugNames = SeededBugs.ALL.stream().map(SeededBug::id).toList();
+            throw BadInput.unknown(
+                    /* where= */ "FILE", name, "a file or the name of a bug", bugNames, /* list= */ "list bugs");
         } catch (IOException e) {
             throw new BadInput(file + ": cannot be read, " + Output.reason(e));
         }
@@ -131,7 +130,7 @@ public final class CexFiles {
     }
 
     /**
-     * Turns the result of a check into an error about the file. A null {@code problem} means that the check has passed.
+     * Reports a problem that the caller has found in the file. Does nothing if {@code problem} is null.
      *
      * @throws BadInput if {@code problem} is not null
      */
@@ -173,15 +172,15 @@ public final class CexFiles {
             Path workingDirectory = Path.of("").toAbsolutePath();
             return bug.file().startsWith(workingDirectory) ? workingDirectory.relativize(bug.file()) : bug.file();
         }
-        // The manual gives paths such as counterexamples/x.cex, relative to a checkout. Make such a path work from any
-        // directory, by resolving it against the parent of the project's counterexamples directory.
+        // The manual's examples use paths such as counterexamples/x.cex, which are relative to the repository's root.
+        // Make them work from any directory. That root is the parent of Counterexamples.directory().
         boolean namesCounterexampleDirectory = StreamSupport.stream(argument.spliterator(), false)
                 .anyMatch(name -> name.toString().equals("counterexamples"));
         if (!namesCounterexampleDirectory) {
             return argument;
         }
-        Path committed = Counterexamples.directory().resolveSibling(argument.toString());
-        return Files.exists(committed) ? committed : argument;
+        Path inRepository = Counterexamples.directory().resolveSibling(argument.toString());
+        return Files.exists(inRepository) ? inRepository : argument;
     }
 
     /**

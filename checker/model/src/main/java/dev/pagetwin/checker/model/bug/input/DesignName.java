@@ -16,14 +16,14 @@ import java.util.UUID;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells the workers of a cluster how to load a design (an implementation under test). A loaded design cannot be
- * serialised, so jobs carry this record, and each worker calls {@link #design}.
+ * Tells the workers of a compute cluster which design (implementation under test) to load. A loaded design cannot be
+ * serialised. So the driver sends this record instead, and each worker calls {@link #design}.
  *
- * @param bug the id of the seeded bug that supplies the design, or null
- * @param name the design's name, or its class name with any parameters
- * @param classpath the class path of a user-supplied design
- * @param compare how the design is judged
- * @param shipped the contents of the class path, or null if the workers can read it themselves
+ * @param bug the id of a seeded (deliberately planted) bug, to load the design that has this bug; otherwise null
+ * @param name the name of a built-in design, or the name of a user's class with any parameters
+ * @param classpath where a user's class is found
+ * @param compare how strictly the design is compared with the specification
+ * @param shipped the files of the class path, to be sent to the workers; null if they can read the files themselves
  */
 public record DesignName(
         @Nullable String bug,
@@ -33,12 +33,12 @@ public record DesignName(
         @Nullable ShippedClasses shipped) implements Serializable {
     private static final long serialVersionUID = 1L;
 
-    /** A design whose classes are not shipped. */
+    /** A design whose class files need not be sent to the workers. */
     public DesignName(@Nullable String bug, String name, List<String> classpath, Compare compare) {
-        this(bug, name, classpath, compare, null);
+        this(bug, name, classpath, compare, /* shipped= */ null);
     }
 
-    /** A design that is compared strictly. */
+    /** A design whose whole state must match the specification's, and whose class files need not be sent. */
     public DesignName(@Nullable String bug, String name, List<String> classpath) {
         this(bug, name, classpath, Compare.STATE);
     }
@@ -52,8 +52,9 @@ public record DesignName(
         if (classpath.isEmpty()) {
             return this;
         }
+        // Pack the class path into one archive, which the cluster sends to each worker once.
         ShippedClasses classes = new ShippedClasses(
-                UUID.randomUUID(), cluster.share(DesignClasses.find().pack(paths())));
+                /* id= */ UUID.randomUUID(), cluster.share(DesignClasses.find().pack(paths())));
         return new DesignName(bug, name, classpath, compare, classes);
     }
 
@@ -62,7 +63,8 @@ public record DesignName(
     }
 
     /**
-     * Resolves the reference. A process loads a shipped design only once.
+     * Loads the design: that of the seeded bug if there is one, else a built-in design, else the user's class. Each
+     * worker process loads shipped classes only once.
      *
      * @throws BadInput if the design's class cannot be loaded
      * @throws IllegalArgumentException if the seeded bug is unknown
