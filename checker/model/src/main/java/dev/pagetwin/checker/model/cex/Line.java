@@ -8,7 +8,8 @@ import java.util.List;
  * part came from, so that an error can name the line and column in the file.
  *
  * @param file the file's name, for errors
- * @param text the joined text; continuations follow one space, or three if they start a column
+ * @param text the physical lines, joined by one space. Where a physical line starts a new column of a table, it is
+ *     joined by three spaces instead, since {@link #columns} splits at such gaps
  * @param pieces one entry for each physical line, in order; at least one
  */
 public record Line(String file, String text, List<Piece> pieces) {
@@ -21,17 +22,18 @@ public record Line(String file, String text, List<Piece> pieces) {
      */
     public record Piece(int offset, int lineNumber, int charactersBefore) {}
 
-    /** An unexpected text at this offset. */
+    /** Makes the error "found ..., expected ..." for the offset {@code at} in the text. */
     CexException error(int at, String found, String expected) {
         return error(at, "found " + found + ", expected " + expected);
     }
 
-    /** Any problem at this offset. */
+    /** Makes an error for the offset {@code at} in the text, with that offset's line and column in the file. */
     CexException error(int at, String problem) {
+        // The offset lies in the last piece that begins at or before it.
         Piece piece = pieces.get(0);
-        for (Piece later : pieces) {
-            if (later.offset() <= at) {
-                piece = later;
+        for (Piece candidate : pieces) {
+            if (candidate.offset() <= at) {
+                piece = candidate;
             }
         }
         int column = piece.charactersBefore() + text.codePointCount(piece.offset(), at) + 1;
@@ -64,7 +66,7 @@ public record Line(String file, String text, List<Piece> pieces) {
         return at;
     }
 
-    /** The empty end-of-line token. */
+    /** An empty word that stands for the end of the line. */
     Word endOfLine() {
         return new Word(this, text.length(), "");
     }

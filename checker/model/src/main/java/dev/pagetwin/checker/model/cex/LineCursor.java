@@ -17,10 +17,13 @@ import java.util.Locale;
 final class LineCursor {
     private final String file;
 
-    /** The physical lines. The last follows the final line feed, so it is empty in a complete file. */
+    /** The physical lines. The last row is what follows the final line feed, so it is empty in a complete file. */
     private final List<Row> rows;
 
-    /** Describes the first byte that is not valid UTF-8, such as "byte 0xff", or is empty. The rows end before it. */
+    /**
+     * Describes the first byte that is not valid UTF-8, such as "byte 0xff". The rows hold only the text before that
+     * byte. Empty if the whole file is valid.
+     */
     private final String invalidByte;
 
     /** The index of the next row to read. */
@@ -60,34 +63,41 @@ final class LineCursor {
         return new LineCursor(file, rows, invalidByte);
     }
 
-    /** Wraps lines extracted from an email. */
+    /** A cursor over rows that were extracted from an email. Appends the empty last row of a complete file. */
     static LineCursor of(String file, List<Row> found) {
         List<Row> rows = new ArrayList<>(found);
         rows.add(new Row("", found.get(found.size() - 1).number() + 1, /* charactersCut= */ 0));
         return new LineCursor(file, rows, /* invalidByte= */ "");
     }
 
-    /** The next logical line. Lines indented by at least {@link CexLimits#COLUMN_INDENTATION} are continuations. */
+    /**
+     * Reads the next logical line: a row, and the rows that continue it. A continuation is a row that is indented by at
+     * least {@link CexLimits#COLUMN_INDENTATION} (4 spaces).
+     *
+     * @param expected what the caller expects to read, for the error if the file has ended
+     */
     Line next(String expected) throws CexException {
         StringBuilder text = new StringBuilder();
         List<Line.Piece> pieces = new ArrayList<>();
         do {
             Row row = takeRow(expected);
-            int from = pieces.isEmpty() ? 0 : CexTextWrapper.indentation(row.text());
-            if (!pieces.isEmpty()) {
-                // A row with less indentation than a field's value starts a new column of a table. Columns are
-                // separated by several spaces. Any other row continues the text after a single space.
-                text.append(from < CexLimits.FIELD_NAME_WIDTH ? "   " : " ");
+            boolean isContinuation = !pieces.isEmpty();
+            int indentation = isContinuation ? CexTextWrapper.indentation(row.text()) : 0;
+            if (isContinuation) {
+                // A row indented by 9 or more spaces continues wrapped text, so it is joined with one space.
+                // A row indented by 4 to 8 holds the next column of a table, and columns are several spaces apart.
+                boolean startsColumn = indentation < CexLimits.FIELD_NAME_WIDTH;
+                text.append(startsColumn ? "   " : " ");
             }
             // A piece maps this part of the joined text back to its place in the file, for error messages.
-            pieces.add(new Line.Piece(text.length(), row.number(), row.charactersCut() + from));
-            text.append(row.text(), from, row.text().length());
+            pieces.add(new Line.Piece(text.length(), row.number(), row.charactersCut() + indentation));
+            text.append(row.text(), indentation, row.text().length());
         } while (nextStartsWith(CexLimits.COLUMN_INDENTATION));
         Line line = new Line(file, text.toString(), pieces);
         if (CexTextRules.length(line.text()) > CexLimits.MAX_LINE_LENGTH) {
-            int over = line.text().offsetByCodePoints(0, CexLimits.MAX_LINE_LENGTH);
+            int firstExcessOffset = line.text().offsetByCodePoints(0, CexLimits.MAX_LINE_LENGTH);
             throw line.error(
-                    over,
+                    firstExcessOffset,
                     "a line of " + CexTextRules.length(line.text()) + " characters",
                     "at most " + CexLimits.MAX_LINE_LENGTH);
         }
@@ -110,7 +120,8 @@ final class LineCursor {
                     : line.error(end, invalidByte, "UTF-8 text");
         }
         if (row.text().endsWith(" ")) {
-            throw line.error(row.text().stripTrailing().length(), "a space at the end of the line", "none");
+            int firstTrailingSpace = row.text().stripTrailing().length();
+            throw line.error(firstTrailingSpace, "a space at the end of the line", /* expected= */ "none");
         }
         nextRow++;
         return row;
@@ -120,7 +131,7 @@ final class LineCursor {
         return new Line(file, row.text(), List.of(new Line.Piece(0, row.number(), row.charactersCut())));
     }
 
-    /** Whether the input starts like a plain file, without an email's CRLF. */
+    /** Whether the input is a counterexample file and not an email: its first row starts with "cex" and has no CRLF. */
     boolean startsLikePlainFile() {
         String first = rows.get(0).text();
         return first.startsWith("cex") && !first.endsWith("\r");
@@ -131,7 +142,7 @@ final class LineCursor {
         return rows.get(nextRow).text().startsWith(prefix);
     }
 
-    /** Whether this field occurs before the next {@code ---} separator. */
+    /** Whether a row before the next {@code ---} separator starts with this field name, such as "title". */
     boolean hasField(String name) {
         return rows.subList(nextRow, rows.size()).stream()
                 .takeWhile(row -> !row.text().equals(CexPrinter.SECTION_SEPARATOR))

@@ -16,12 +16,18 @@ import org.apache.james.mime4j.stream.MimeTokenStream;
 import org.apache.james.mime4j.util.CharsetUtil;
 import org.apache.james.mime4j.util.MimeUtil;
 
-/** Decodes the bodies and attachments of a mail or an mbox, as their headers declare. */
+/**
+ * Extracts the text of a mail or an mbox, so that a counterexample can be read straight from a mail. Each body and
+ * attachment is decoded as its MIME headers declare.
+ */
 public final class MimeDecoder {
-    /** A mail starts with an mbox separator or a header field. mime4j would read any text as headers. */
+    /**
+     * A mail starts with an mbox separator ("From ") or a header field ("Subject:"). We test for this ourselves,
+     * because the MIME library, mime4j, would accept any text as headers.
+     */
     private static final Pattern MAIL_START = Pattern.compile("From |[\\w-]++:");
 
-    /** The line before each mail of an mbox: the sender and a date. */
+    /** The line before each mail of an mbox, such as {@code From alice@example.org Mon Sep 17 00:00:00 2001}. */
     private static final Pattern MBOX_SEPARATOR = Pattern.compile("(?md)^From \\S++ ++\\w{3} \\w{3} [ \\d]?\\d .*\\n");
 
     /** mime4j stacks one input stream for each level of nested parts, so unlimited nesting would overflow the stack. */
@@ -43,15 +49,15 @@ public final class MimeDecoder {
         }
         try {
             return new Mails(file).decode(bytes, plain);
-        } catch (NoClassDefFoundError withoutParser) {
+        } catch (NoClassDefFoundError mime4jMissing) {
             throw new CexException(
                     file, 1, 1, "this is a mail; cut the counterexample out, or put mime4j on the class path");
         }
     }
 
     /**
-     * The code that needs the library mime4j. It is a separate class, since only the command-line tool has that library
-     * on its class path.
+     * The code that needs mime4j. Only the command-line tool has that library on its class path. As this is a separate
+     * class, the outer class still loads without the library.
      */
     private static final class Mails {
         private final String file;
@@ -65,7 +71,7 @@ public final class MimeDecoder {
 
         List<String> decode(byte[] bytes, String plain) throws CexException {
             try {
-                // ISO 8859-1 preserves every byte.
+                // Splitting needs a String. ISO 8859-1 converts bytes to characters and back without changing any.
                 for (String mail : MBOX_SEPARATOR.split(new String(bytes, StandardCharsets.ISO_8859_1))) {
                     readMail(mail.getBytes(StandardCharsets.ISO_8859_1));
                 }
@@ -90,6 +96,7 @@ public final class MimeDecoder {
                     throw new CexException(
                             file, 1, 1, "this mail nests its MIME parts over " + MAX_DEPTH + " levels deep");
                 }
+                // Depth 1 is the mail itself. Anything deeper is a nested part.
                 needsDecoding |= depth > 1;
             }
         }

@@ -16,7 +16,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Formats an operation, which is one kernel step with its arguments, for counterexample files and reports. {@link #of}
- * gives the form of a file, {@link #brief} a shorter form, and {@link #phrase} a description in words.
+ * gives the form that files use, {@link #brief} a shorter form, and {@link #phrase} a description in words.
+ *
+ * <p>A {@link Raced} operation wraps another operation, and adds what a second CPU does in the middle of it. That race
+ * is printed as a last argument, {@code race=}.
  */
 public final class OpText {
     private OpText() {}
@@ -26,7 +29,10 @@ public final class OpText {
         return (Ops.kindOf(op).name() + " " + args(op)).strip();
     }
 
-    /** The operation for a reader: without the arguments that say only that nothing has failed or raced. */
+    /**
+     * Like {@link #of}, but omits arguments that only say that nothing went wrong, such as {@code tagalloc=ok} and
+     * {@code busy=no}.
+     */
     public static String brief(Op op) {
         return (Ops.kindOf(op).name() + " " + briefArgs(op)).strip();
     }
@@ -36,11 +42,12 @@ public final class OpText {
         return args(op, arg -> !isUneventful(arg, op));
     }
 
+    /** Whether the argument could make an allocation fail or another task interfere, but does not do so here. */
     private static boolean isUneventful(OpKind.Arg arg, Op op) {
         Object value = arg.of(op);
-        boolean injectsRace = arg.name().equals("busy") || arg.name().equals("races");
+        boolean isInterferenceFlag = arg.name().equals("busy") || arg.name().equals("races");
         boolean isSuccessfulAllocation = value instanceof Op.Alloc alloc && !alloc.injects();
-        return isSuccessfulAllocation || (injectsRace && Boolean.FALSE.equals(value));
+        return isSuccessfulAllocation || (isInterferenceFlag && Boolean.FALSE.equals(value));
     }
 
     /** The arguments alone. */
@@ -48,11 +55,15 @@ public final class OpText {
         return args(op, arg -> true);
     }
 
-    /** The wanted arguments as {@code name=value}. One that has its implied (default) value is left out. */
+    /**
+     * The wanted arguments as {@code name=value}. An argument is left out if it has its default value, {@code
+     * arg.implied()}, which is null if there is no default.
+     */
     private static String args(Op op, Predicate<OpKind.Arg> wanted) {
         if (op instanceof Raced raced) {
             String raceArgument = Raced.ARGUMENT + "=" + raced.race().text();
-            return (args(raced.alone(), wanted) + " " + raceArgument).strip();
+            Op withoutRace = raced.alone();
+            return (args(withoutRace, wanted) + " " + raceArgument).strip();
         }
         return Ops.kindOf(op).args().stream()
                 .filter(arg -> arg.implied() == null || !Objects.equals(arg.implied(), arg.of(op)))
@@ -61,12 +72,15 @@ public final class OpText {
                 .collect(Collectors.joining(" "));
     }
 
-    /** The ids among the arguments that {@link #args} prints, in that order and without those of a race. */
+    /**
+     * The printed arguments that identify something, such as process A or page p0, in the order of {@link #args}. The
+     * argument {@code race=} is ignored.
+     */
     public static List<Id> ids(Op op) {
         List<Id> ids = new ArrayList<>();
-        Op alone = Raced.without(op);
-        for (OpKind.Arg arg : Ops.kindOf(alone).args()) {
-            if (arg.of(alone) instanceof Id id && !id.equals(arg.implied())) {
+        Op withoutRace = Raced.without(op);
+        for (OpKind.Arg arg : Ops.kindOf(withoutRace).args()) {
+            if (arg.of(withoutRace) instanceof Id id && !id.equals(arg.implied())) {
                 ids.add(id);
             }
         }
@@ -82,18 +96,20 @@ public final class OpText {
     /** What the operation does, such as "swapoff swaps in v0 of A". */
     public static String phrase(Op op) {
         OpKind kind = Ops.kindOf(op);
+        // A template with placeholders for the arguments, such as {va} and {mm}.
         String text = kind.text();
         for (OpKind.Arg arg : kind.args()) {
             text = text.replace("{" + arg.name() + "}", ValueText.text(arg.of(op)));
         }
-        PteRace access = Raced.accessDuring(op);
-        if (access != null) {
-            String racingAccess = switch (access.access()) {
+        PteRace race = Raced.accessDuring(op);
+        if (race != null) {
+            // A load or store "marks" a PTE in that hardware sets its accessed or dirty flag.
+            String racingAccess = switch (race.access()) {
                 case LOAD -> "a load marks";
                 case STORE -> "a store marks";
                 case GUP -> "GUP-fast reads";
             };
-            text += " while " + racingAccess + " " + access.va();
+            text += " while " + racingAccess + " " + race.va();
         }
         return Raced.hasLockRace(op) ? text + " while another CPU holds a lock of the design" : text;
     }

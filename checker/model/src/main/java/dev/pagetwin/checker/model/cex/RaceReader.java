@@ -12,11 +12,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Parses the argument {@code race=}, which any step may have. It says what another CPU does in the middle of the step:
+ * Parses the argument {@code race=}, which any step of a counterexample file may have. It says what another CPU does in
+ * the middle of the step. There are two forms:
  *
  * <ul>
- *   <li>{@code store:A:v1:write2}: a store of process A to address v1, timed by the step's second write of a PTE. The
- *       access may also be {@code load} or {@code gup}, and the moment may be a {@code read}.
+ *   <li>{@code store:A:v1:write2}: process A stores to virtual page v1, just before the step writes that page's PTE for
+ *       the second time. In place of {@code store}, the access may be {@code load} or {@code gup} (GUP-fast). In place
+ *       of {@code write2}, {@code read2} counts reads of the PTE. {@link PteRace} has the exact rules.
  *   <li>{@code lock:1}: the step's first trylock finds its lock busy.
  * </ul>
  */
@@ -29,7 +31,12 @@ public final class RaceReader {
 
     private RaceReader() {}
 
-    /** @throws CexException if the word is no race within the bounds */
+    /**
+     * Parses the value after {@code race=}.
+     *
+     * @param bounds the sizes of the machine
+     * @throws CexException if the word has neither form, or describes a race that this machine cannot have
+     */
     public static Race read(Word word, Bounds bounds) throws CexException {
         Matcher lock = LOCK_RACE.matcher(word.text());
         if (lock.matches()) {
@@ -39,7 +46,8 @@ public final class RaceReader {
         if (!parts.matches()) {
             throw word.unexpected("load, store or gup, a PTE and a moment, as in store:A:v1:write2; or lock:1");
         }
-        if (bounds.cont() <= 1) {
+        int ptesPerContpteBlock = bounds.cont();
+        if (ptesPerContpteBlock <= 1) {
             throw word.mistake("race= needs contpte; put cont= in the bounds");
         }
         int mm = group(parts, 2).charAt(0) - 'A';

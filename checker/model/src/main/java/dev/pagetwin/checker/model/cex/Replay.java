@@ -18,14 +18,16 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Verifies that a counterexample file is still true. The file records steps on which a buggy <em>design</em>, a scheme
- * for managing memory tags, departs from the specification. The first such difference is the <em>divergence</em>. The
- * <em>reference</em> design has no bug. There are three checks:
+ * Verifies that what a counterexample file records still happens.
+ *
+ * <p>The file records steps that fail on a buggy <em>design</em>, a scheme for managing memory tags. The
+ * <em>divergence</em> is the first step at which the design departs from the specification. The file may also record
+ * the <em>harm</em>, which is the effect that a program would see, and further steps that lead to that harm. There are
+ * three checks:
  *
  * <ol>
- *   <li>On the buggy design, the steps give the recorded results, the recorded divergence from the specification, and
- *       the recorded harm (the effect that a program would see).
- *   <li>On the reference design, the steps pass.
+ *   <li>On the buggy design, the steps give the recorded results, divergence and harm.
+ *   <li>On the <em>reference</em> design, which has no bug, the steps pass.
  *   <li>The counterexample is minimal: without any one step, the failure is gone.
  * </ol>
  *
@@ -46,8 +48,9 @@ public final class Replay {
     }
 
     /**
-     * Returns one line per problem, prefixed with the file name. For the check of minimality, a step counts as needless
-     * if the run without that step has the same kind of failure, and still violates the recorded properties.
+     * Runs the three checks, and returns the findings, each prefixed with the file name. In check 3, a shorter run has
+     * the same failure if the failure is of the same kind and still violates the recorded properties (such as
+     * invariants).
      *
      * @param buggy the design that should fail
      * @param reference the design that should pass
@@ -59,7 +62,7 @@ public final class Replay {
     }
 
     /**
-     * Returns one line per problem, for a file that was shrunk to preserve a specific failure.
+     * Like the method above, but the caller says what counts as the same failure in check 3.
      *
      * @param failure the failure that must disappear when any step is removed
      */
@@ -88,7 +91,7 @@ public final class Replay {
         if (raw == null || !findings.isEmpty()) {
             return false;
         }
-        // The file's text was sanitised and shortened. Do the same here, so that the two can be compared.
+        // The file holds a cleaned and shortened form of the divergence. Convert this one too, so that they compare.
         Divergence found = DivergenceSanitiser.sanitise(raw);
         Divergence recorded = cex.divergence();
         return found.failure() == recorded.failure()
@@ -98,8 +101,8 @@ public final class Replay {
     }
 
     /**
-     * Whether the file {@link #reproduces}, and the steps after the divergence do the recorded harm. This must hold for
-     * files that the current version of pagetwin has written.
+     * Whether the file {@link #reproduces}, and also still leads to the recorded harm. This must hold for files that
+     * the current version of pagetwin has written.
      */
     public boolean reproducesWithHarm(Counterexample cex, Design buggy, Design reference) {
         End recorded = cex.end();
@@ -108,9 +111,11 @@ public final class Replay {
     }
 
     /**
-     * Runs the recorded steps after the divergence, and returns them with the harm that they do now; null if there is
-     * no harm. An {@link End} holds such steps and their harm. If there are no steps, the harm is what the failing step
-     * itself does or risks.
+     * Finds the harm that the counterexample does now. An {@link End} holds a harm, and the steps after the divergence
+     * that lead to it. This method runs the steps of {@code recorded}. If there are none, the harm is what the failing
+     * step itself does or risks.
+     *
+     * @return those steps with their present harm, or null if there is no harm
      */
     private static @Nullable End replayHarm(Counterexample cex, Design design, End recorded) {
         List<Op> ops = recorded.steps().stream().map(Step::op).toList();
@@ -155,16 +160,16 @@ public final class Replay {
         reportIfDifferent(prefix + "step", found.step(), expected.step(), findings);
         reportIfDifferent(
                 prefix + "breaks", ValueText.text(found.broken()), ValueText.text(expected.broken()), findings);
-        int differences =
+        int differenceCount =
                 Math.max(found.differences().size(), expected.differences().size());
-        for (int i = 0; i < differences; i++) {
+        for (int i = 0; i < differenceCount; i++) {
             reportIfDifferent(
                     prefix + "difference " + (i + 1), difference(found, i), difference(expected, i), findings);
         }
         checkHarm(cex, design, findings);
     }
 
-    /** Describes one differing value of a divergence, or returns "none" if the divergence has fewer differences. */
+    /** Describes one of the values in which the two models differ, or returns "none" if the index is past the last. */
     private static String difference(Divergence divergence, int index) {
         if (index >= divergence.differences().size()) {
             return "none";
@@ -215,9 +220,9 @@ public final class Replay {
         for (int i = 0; i < ops.size(); i++) {
             List<Op> rest = new ArrayList<>(ops);
             rest.remove(i);
-            End without = End.afterFurtherSteps(cex, design, rest);
-            boolean doesSameHarm = without != null
-                    && without.harm().property().equals(recorded.harm().property());
+            End withoutStep = End.afterFurtherSteps(cex, design, rest);
+            boolean doesSameHarm = withoutStep != null
+                    && withoutStep.harm().property().equals(recorded.harm().property());
             if (doesSameHarm) {
                 findings.add("step " + (cex.steps().size() + i + 1) + " can be dropped");
             }

@@ -6,24 +6,28 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Estimates what it costs to replay, shrink or show a counterexample, and refuses files that would cost too much. The
- * cost is the machine's size times the number of steps, and a short file can make either large. Costs are computed, not
- * timed, so every host accepts the same files. The unit of time is one comparison of a tag, about 2 ns.
+ * Estimates what it costs to replay, shrink or show a counterexample, so that files that would cost too much can be
+ * refused. The cost grows with the machine's size times the number of steps, and even a short file can make that
+ * product large. Costs are computed, not timed, so every host accepts the same files.
+ *
+ * <p>Most of the time goes into comparing the two models after each step. So time is counted in <em>tag
+ * comparisons</em>, of about 2 ns each. Memory is counted in <em>state elements</em>: PTEs, page frames, swap slots,
+ * shmem pages and tags.
  */
 public final class ReplayCost {
     /** The replay limit, in tag comparisons: about a minute. */
     public static final long MAX_REPLAY = 30_000_000_000L;
 
-    /** The limit on state elements recorded for a trace of all states: a few hundred megabytes. */
+    /** The most state elements that an export of the state after every step may hold: a few hundred megabytes. */
     public static final long MAX_RECORDED = 4_000_000;
 
-    /** The shrinking limit, in tag comparisons: half an hour at worst, far more than search results need. */
+    /** The shrinking limit, in tag comparisons: about half an hour. Failures that our searches find need far less. */
     public static final long MAX_SHRINK = 1_000_000_000_000L;
 
     /** The limit on operations enumerated for an exhaustive search: a few megabytes. */
     public static final long MAX_OPERATIONS = 200_000;
 
-    /** The fixed cost of a step, in tag comparisons (about 2 ns each). */
+    /** The fixed cost of a step. This and the next two costs are in tag comparisons. */
     private static final long COST_PER_STEP = 20_000;
 
     /** The cost of comparing one PTE. */
@@ -32,41 +36,46 @@ public final class ReplayCost {
     /** The cost of comparing one page frame, swap slot or shmem page, without its tags. */
     private static final long COST_PER_PAGE = 40;
 
-    /** The most table rows in a report. A report shows as many states as fit, but at least {@link #MIN_STATES}. */
+    /** The most table rows in an HTML report. It shows as many states as fit, but at least {@link #MIN_STATES}. */
     private static final long REPORT_ROWS = 60_000;
 
     private static final int MIN_STATES = 16;
 
-    /** Recording this many tags costs about as much as one more row. */
+    /** Tags have no rows of their own in a report, but this many tags cost about as much as one row. */
     private static final int TAGS_PER_ROW = 256;
 
     private ReplayCost() {}
 
-    /** The number of state elements: PTEs, pages, swap slots, their tags and shmem pages. */
+    /** The number of state elements in one state of a machine with these sizes. */
     static long stateElements(Bounds bounds) {
         long ptes = (long) bounds.mms() * bounds.vas();
-        // Each page and slot counts once for itself, and once for each of its tags.
+        // Each page and slot counts once for itself, and once for each of its tags (one per granule).
         long pagesAndSlots = (long) (bounds.pages() + bounds.slots()) * (bounds.granules() + 1);
-        return ptes + pagesAndSlots + bounds.offsets();
+        int shmemPages = bounds.offsets();
+        return ptes + pagesAndSlots + shmemPages;
     }
 
-    /** The cost of one step and its comparison. */
+    /** The cost of taking one step and then comparing the two models, in tag comparisons. */
     static long costOfStep(Bounds bounds) {
         int ptes = bounds.mms() * bounds.vas();
-        long pages = bounds.pages() + bounds.slots() + bounds.offsets();
-        // A slot has tags only while a swap entry refers to it.
-        int slotsWithTags = Math.min(bounds.slots(), ptes + bounds.offsets());
-        long pagesWithTags = bounds.pages() + bounds.offsets() + slotsWithTags;
+        int shmemPages = bounds.offsets();
+        long pages = bounds.pages() + bounds.slots() + shmemPages;
+        // A slot has tags only while a swap entry refers to it, and each PTE or shmem page holds at most one entry.
+        int slotsWithTags = Math.min(bounds.slots(), ptes + shmemPages);
+        long pagesWithTags = bounds.pages() + shmemPages + slotsWithTags;
         return COST_PER_STEP + COST_PER_PTE * ptes + pages * COST_PER_PAGE + pagesWithTags * bounds.granules();
     }
 
-    /** The cost of a {@link Replay}, in tag comparisons: two full runs, plus one per removed step. */
+    /**
+     * The cost of a {@link Replay}, in tag comparisons. For n steps, it makes two full runs, and n runs that each leave
+     * out one step. That is {@code 2n + n(n - 1) = n(n + 1)} steps in all.
+     */
     public static long costOfReplay(Counterexample cex) {
         long steps = cex.steps().size();
         return costOfStep(cex.bounds()) * steps * (steps + 1);
     }
 
-    /** The number of state elements recorded to show every step. */
+    /** The number of state elements in the initial state and the state after every step. */
     public static long recordedElements(Counterexample cex) {
         return stateElements(cex.bounds()) * (cex.steps().size() + 1L);
     }
@@ -79,13 +88,13 @@ public final class ReplayCost {
                 + stateElements(bounds) / TAGS_PER_ROW;
     }
 
-    /** The number of final steps whose states a report shows. */
+    /** For how many steps a report shows the state. These are the last steps of the counterexample. */
     public static int stepsWithStates(Counterexample cex) {
         long statesThatFit = REPORT_ROWS / reportRowsPerState(cex.bounds());
         return (int) Math.min(cex.steps().size(), Math.max(MIN_STATES, statesThatFit));
     }
 
-    /** The number of operation and argument combinations. */
+    /** The number of operations on this machine, where each combination of arguments counts separately. */
     public static long operationCount(Bounds bounds) {
         return Ops.KINDS.stream().mapToLong(kind -> kind.count(bounds)).sum();
     }
@@ -95,13 +104,13 @@ public final class ReplayCost {
         return messageIfOverLimit(costOfReplay(cex), "comparisons in its replay", MAX_REPLAY, cex);
     }
 
-    /** Like {@link #tooLongToReplay}, for a single run on a design. */
+    /** Like {@link #tooLongToReplay}, but for running the steps only once. */
     public static @Nullable String tooLongToRun(Counterexample cex) {
         return messageIfOverLimit(
                 costOfStep(cex.bounds()) * cex.steps().size(), "comparisons in its replay", MAX_REPLAY, cex);
     }
 
-    /** An error message if a trace of all states would exceed {@link #MAX_RECORDED}, else null. */
+    /** An error message if an export of all states would exceed {@link #MAX_RECORDED}, else null. */
     public static @Nullable String tooLargeToExport(Counterexample cex) {
         return messageIfOverLimit(recordedElements(cex), "state elements to show", MAX_RECORDED, cex);
     }
@@ -118,7 +127,7 @@ public final class ReplayCost {
                         + stateElements(cex.bounds()) + "), expected at most " + max;
     }
 
-    /** The shrinking budget: fewer trials for more expensive runs. */
+    /** How many trial runs the shrinker may make: as many as fit in {@link #MAX_SHRINK}, up to the default budget. */
     public static ShrinkBudget shrinkBudget(Bounds bounds, int steps) {
         long trials = MAX_SHRINK / (costOfStep(bounds) * Math.max(1, steps));
         return new ShrinkBudget(Math.max(1, Math.min(ShrinkBudget.DEFAULT.trials(), trials)));

@@ -25,9 +25,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * 1   mmap   mm=A va=v0 len=1 prot=rw mte=yes   = ok
  * </pre>
  *
- * <p>{@link LineCursor} and {@link WordCursor} are cursors, whose {@code next()} takes the next line or word.
- * {@code word.unexpected(expected)} makes an error at that word, which says what was found and what was expected.
- * The separator line {@code ---} ends the section.
+ * <p>A separator line {@code ---} ends the section. Errors are made by {@code word.unexpected(expected)}, which points
+ * at the word and says "found ..., expected ...".
  */
 public final class StepReader {
     private static final List<String> OPERATION_NAMES =
@@ -114,12 +113,13 @@ public final class StepReader {
             if (line.text().equals(CexPrinter.SECTION_SEPARATOR) && !steps.isEmpty()) {
                 return steps;
             }
-            // An older version of pagetwin may have written the step in another form.
+            // Older versions of pagetwin wrote one operation differently: a writeback that fails to save tags.
             Line updated = OldSteps.inCurrentSyntax(line);
             Step step = parseStep(updated, steps.size() + 1);
             boolean wasInOldForm = !updated.equals(line);
             if (wasInOldForm) {
-                // The rest of the conversion depends on the earlier steps, and so is done on the parsed operation.
+                // The old form named the failing page of the folio, and the new form names the failing allocation.
+                // Untagged pages allocate nothing, so correct the number. The earlier steps tell which are untagged.
                 List<Op> earlier = steps.stream().map(Step::op).toList();
                 step = new Step(OldSteps.withoutUntaggedPages(step.op(), bounds, earlier), step.result());
             }
@@ -187,14 +187,14 @@ public final class StepReader {
         if (!words.nextHasKey(Raced.ARGUMENT)) {
             return op;
         }
-        Word race = words.nextValue(List.of(Raced.ARGUMENT), 0);
+        Word race = words.nextValue(List.of(Raced.ARGUMENT), /* index= */ 0);
         return new Raced(op, RaceReader.read(race, bounds));
     }
 
     /**
      * Parses the result of a step.
      *
-     * @throws CexException if the phrase is no result
+     * @throws CexException if the text is not a result, such as {@code ok}
      */
     public static Result parseResult(Word phrase) throws CexException {
         Result result = RESULTS.get(phrase.text());

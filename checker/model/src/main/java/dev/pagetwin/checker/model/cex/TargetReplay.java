@@ -14,24 +14,34 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of using a counterexample as a regression test for a design. The design runs the file's steps, and then
- * reads back and frees all memory. If all components are null, the test has passed.
+ * The result of using a counterexample as a regression test for a design (a scheme for managing tags). The design runs
+ * the file's steps, and then all memory is read back and freed. There are three outcomes:
  *
- * @param divergence the failure with its full text, which a file may have to cut; null if there is none
- * @param skipReason why the steps do not test this design, or null if they do
- * @param failure the steps up to the divergence as the design ran them; null if there is no failure
+ * <ul>
+ *   <li>Passed: all components are null.
+ *   <li>Skipped: only {@code skipReason} is set.
+ *   <li>Failed: {@code divergence} and {@code failure} are set.
+ * </ul>
+ *
+ * @param divergence where and how the design first departed from the specification. {@code failure} has this too, but
+ *     there long texts may be shortened to fit in a file
+ * @param skipReason why the steps do not test this design
+ * @param failure a new counterexample: the steps up to the divergence, as the design ran them
  */
 public record TargetReplay(
         @Nullable Divergence divergence,
         @Nullable String skipReason,
         @Nullable Counterexample failure) {
     /**
-     * Runs the steps on the design, whichever design or seeded bug the file was recorded with.
+     * Runs the steps on the design. The file may have been recorded with any other design or bug.
      *
-     * @throws ReferenceBug if the reference implementation fails the same steps
+     * @param compare how strictly to compare the design with the specification
+     * @throws ReferenceBug if the steps also fail on pagetwin's own implementation, the reference
      */
     public static TargetReplay of(Counterexample cex, Design design, Compare compare) {
+        // A profile is a swap configuration. The design picks the one closest to the file's that it supports.
         Bounds bounds = cex.bounds().withProfile(design.profile(cex.bounds().profile()));
+        // Only PROGRESS detects a call that cannot finish, or a leak. If the file records such a failure, keep it.
         Compare effectiveCompare = cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare;
         LiveRun run;
         try {
@@ -46,9 +56,11 @@ public record TargetReplay(
             design.runEnded(/* passed= */ true);
             return withoutFailure(skipReasonOfPassingRun(cex, run));
         }
+        // Run the steps again with more checks, to find the first step that is wrong.
         Run failed = run.replayFailure(design);
         design.runEnded(/* passed= */ false);
         ReferenceBug.throwIfReferenceFailsToo(bounds, design, failed.ops());
+        // A design may stand for a patch to other code. The patch is not to blame if that code fails anyway.
         if (design.failsWithoutPatch(bounds, effectiveCompare, failed)) {
             return withoutFailure("the steps fail without the patch too");
         }
@@ -65,14 +77,16 @@ public record TargetReplay(
     }
 
     /**
-     * Says why a passing run does not count, or returns null if it does. It counts only if its steps had the recorded
-     * results. If they had others, for example because one was rejected, it never reached the recorded situation.
+     * Says why a passing run does not count as a passed test, or returns null if it counts. The run counts only if each
+     * step had the result that the file records. Otherwise, for example if a step was rejected, the run never reached
+     * the situation that the file tests.
      */
     private static @Nullable String skipReasonOfPassingRun(Counterexample cex, LiveRun run) {
         List<Counterexample.Step> stepsTaken = Counterexample.stepsOf(run.recorded());
         if (stepsTaken.subList(0, cex.steps().size()).equals(cex.steps())) {
             return null;
         }
+        // The results differ. Run the reference implementation to see whether the design is the cause.
         Bounds bounds = run.machine().bounds();
         Run onReference = Run.of(bounds, Designs.reference(), Compare.STATE, cex.ops());
         if (Counterexample.stepsOf(onReference).equals(cex.steps())) {

@@ -18,17 +18,25 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 final class Unquoter {
-    /** Matches the first line; group 1 is the quote prefix of all lines. */
+    /**
+     * Matches the first line, such as {@code > cex 2}. Group 1 is the quote prefix: up to 40 characters that are not
+     * letters or digits.
+     */
     private static final Pattern FIRST_LINE = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex ([0-9]+)(\\s.*)?");
 
+    /** The indentation of a line that continues wrapped text. */
     private static final String INDENTATION = " ".repeat(CexLimits.FIELD_NAME_WIDTH);
 
-    // The sections of a file. Each is numbered by how many "---" lines precede it.
+    // The sections of a file, each numbered by how many "---" lines precede it. The header (0) and the footer consist
+    // of fields, such as "title ...". Between them come a description in "#" lines, and then the numbered steps.
     private static final int STEPS_SECTION = 1;
     private static final int FOOTER_SECTION = 2;
     private static final int AFTER_FILE = 3;
 
+    /** The quote prefix, such as {@code "> "}. */
     private final String quote;
+
+    /** The lines of the counterexample that have been recovered so far. */
     private final List<LineCursor.Row> rows = new ArrayList<>();
 
     /** The current section, from 0 for the header. */
@@ -62,27 +70,29 @@ final class Unquoter {
 
     /** Consumes a line of the email; false at the end of the counterexample. */
     private boolean consume(String row, int number) {
+        // A quoted line may lack the space after the quote mark.
         String trimmedQuote = quote.stripTrailing();
         if (!row.startsWith(trimmedQuote)) {
             // An inline reply.
             return true;
         }
-        int from = row.startsWith(quote) ? quote.length() : trimmedQuote.length();
+        int quoteLength = row.startsWith(quote) ? quote.length() : trimmedQuote.length();
         // Mail programs insert tabs, non-breaking spaces, byte order marks and zero-width spaces.
-        String text = row.substring(from).replaceAll("[\\t\\u00a0]", " ").replaceAll("[\\ufeff\\u200b]", "");
+        String text = row.substring(quoteLength).replaceAll("[\\t\\u00a0]", " ").replaceAll("[\\ufeff\\u200b]", "");
         text = text.stripTrailing();
         if (text.isEmpty()) {
             return true;
         }
-        String rest = text.stripLeading();
-        String prefix = startsLogicalLine(text) ? "" : continuationPrefix(rest);
-        if (prefix.isEmpty()) {
-            rows.add(new LineCursor.Row(text, number, /* charactersCut= */ from));
+        boolean isOriginalLine = advanceIfOriginalLine(text);
+        if (isOriginalLine) {
+            rows.add(new LineCursor.Row(text, number, /* charactersCut= */ quoteLength));
         } else {
-            // The prefix replaces the indentation. Count both, so that an error names the right column of the email.
-            int indentation = text.length() - rest.length();
-            int charactersCut = from + indentation - prefix.length();
-            rows.add(new LineCursor.Row(prefix + rest, number, charactersCut));
+            String unindented = text.stripLeading();
+            String prefix = continuationPrefix(unindented);
+            // To name the right column of the email in an error, the parser needs the net number of characters cut.
+            int indentation = text.length() - unindented.length();
+            int charactersCut = quoteLength + indentation - prefix.length();
+            rows.add(new LineCursor.Row(prefix + unindented, number, charactersCut));
         }
         if (text.equals(CexPrinter.SECTION_SEPARATOR)) {
             section++;
@@ -90,21 +100,24 @@ final class Unquoter {
         return section < AFTER_FILE;
     }
 
-    /** The prefix that turns the rest of a rewrapped line into a continuation line. */
+    /** What to put before the second half of a wrapped line, so that the parser reads it as a continuation. */
     private String continuationPrefix(String rest) {
         boolean isInDescription = section == STEPS_SECTION && stepsSeen == 0;
         if (isInDescription) {
             return "# ";
         }
-        boolean startsColumnOfDifference = section == FOOTER_SECTION && rest.matches("(spec|impl) .*");
-        return startsColumnOfDifference ? CexLimits.COLUMN_INDENTATION : INDENTATION;
+        // The footer has a table with lines such as "  page p0 / tags   spec 1   impl 0". If such a line was wrapped
+        // between its columns, a smaller indentation tells the parser that a new column starts.
+        boolean startsColumn = section == FOOTER_SECTION && rest.matches("(spec|impl) .*");
+        return startsColumn ? CexLimits.COLUMN_INDENTATION : INDENTATION;
     }
 
     /**
-     * Whether the text starts a line as the printer wrote it, and is not the rest of a wrapped line. If the text starts
-     * a step or field, this also advances to the next step or field.
+     * Returns true if the text starts a line of the original file, and false if it is the second half of a line that a
+     * mail program has wrapped. If the text starts a step or field, this also advances to the next step or field.
      */
-    private boolean startsLogicalLine(String text) {
+    private boolean advanceIfOriginalLine(String text) {
+        // An indented line is original. The smallest indentation is two spaces in the footer, and four elsewhere.
         boolean isIndented = text.startsWith(section == FOOTER_SECTION ? "  " : CexLimits.COLUMN_INDENTATION);
         if (rows.isEmpty() || isIndented || text.equals(CexPrinter.SECTION_SEPARATOR)) {
             return true;
@@ -116,6 +129,7 @@ final class Unquoter {
             }
             return text.startsWith("#");
         }
+        // The field "harm" is optional. Without it, the field "why" comes next.
         boolean skipsOptionalHarm = nextField == FieldCursor.NAMES.indexOf("harm") && text.startsWith("why ");
         if (skipsOptionalHarm) {
             nextField++;

@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A token of a {@link Line}, with its position for error messages. The empty token marks the end of the line.
+ * A token of a line of a counterexample file, with its position for error messages. The empty token marks the end of
+ * the line.
  *
  * @param offset the token's offset in the line's text
  */
@@ -24,17 +25,17 @@ public record Word(Line line, int offset, String text) {
         return new Word(line, offset + start, text.substring(start));
     }
 
-    /** A parse error at this token. */
+    /** Makes the parse error "found (this token), expected ...". */
     public CexException unexpected(String expected) {
         return line.error(offset, quoted(), expected);
     }
 
-    /** A parse error with a custom description of this token. */
+    /** Makes the parse error "found ..., expected ..." at this token. */
     public CexException unexpected(String found, String expected) {
         return line.error(offset, found, expected);
     }
 
-    /** An error in a token that is well-formed. */
+    /** Makes an error with any message, for a token that is well-formed but wrong. */
     public CexException mistake(String problem) {
         return line.error(offset, problem);
     }
@@ -51,21 +52,27 @@ public record Word(Line line, int offset, String text) {
         return "'" + text.substring(0, text.offsetByCodePoints(0, MAX_QUOTED_LENGTH)) + "...'";
     }
 
-    /** Adds this {@code key=value} to the values. The key must be one of the keys, and must not repeat. */
+    /**
+     * Parses this token as {@code key=value}, and adds it to {@code values}.
+     *
+     * @throws CexException if the key is not among {@code keys}, or is already in {@code values}
+     */
     public void assignTo(Map<String, Word> values, List<String> keys) throws CexException {
+        // The key is empty if the token has no "=".
         String key = text.substring(0, Math.max(0, text.indexOf('=')));
         if (!keys.contains(key)) {
             throw unexpected(keys.isEmpty() ? "no argument" : "one of " + String.join("=, ", keys) + "=");
         }
-        if (values.put(key, suffixFrom(key.length() + 1)) != null) {
+        Word earlierValue = values.put(key, suffixFrom(key.length() + 1));
+        if (earlierValue != null) {
             throw unexpected("a second " + key + "=", "only one");
         }
     }
 
     /** Parses a decimal number in the inclusive range, without sign or leading zeros. */
     public int parseNumber(int min, int max) throws CexException {
-        boolean digits = text.matches("0|[1-9][0-9]{0,8}");
-        int value = digits ? Integer.parseInt(text) : -1;
+        boolean isNumber = text.matches("0|[1-9][0-9]{0,8}");
+        int value = isNumber ? Integer.parseInt(text) : -1;
         if (value < min || value > max) {
             throw unexpected("a number from " + min + " to " + max);
         }

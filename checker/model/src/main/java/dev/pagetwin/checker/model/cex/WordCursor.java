@@ -42,7 +42,7 @@ public final class WordCursor {
         return line.skipSpaces(position) < line.text().length();
     }
 
-    /** Whether the next word gives this key a value. */
+    /** Whether the next word starts with {@code key=}. */
     boolean nextHasKey(String key) {
         return line.text().startsWith(key + "=", line.skipSpaces(position));
     }
@@ -58,7 +58,7 @@ public final class WordCursor {
     /**
      * Reads the next word, which must be {@code key=value} for the key at {@code index}, and returns the value.
      *
-     * @param keys all keys of the line in their order, so that an error can say that an earlier one is repeated
+     * @param keys all keys of the line, in order. The earlier keys are needed only to report a repeated key
      */
     Word nextValue(List<String> keys, int index) throws CexException {
         String key = keys.get(index);

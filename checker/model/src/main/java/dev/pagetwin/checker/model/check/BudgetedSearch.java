@@ -28,14 +28,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Runs the random search of a {@link RandomCheck} for its budget of steps or time.
  *
  * <ol>
- *   <li>It searches until the budget is spent or a new failure appears. A <em>known</em> failure, such as a failure
- *       that the user's baseline file accepts, is only noted.
- *   <li>If there was no failure and the coverage still has a <em>gap</em> (an operation that never ran, or a situation
- *       that the tests are required to reach and never did), it goes on past the budget, in extensions of a fixed
- *       length.
- *   <li>The failure may only be that the design's state differs from the specification's. It then searches a little
- *       longer for a failure with a <em>clear cause</em>: a crash, or a violated property such as {@code NoLostTags}.
- *       That makes a better report.
+ *   <li>It searches until the budget is spent or a new failure appears. A <em>known</em> failure, such as one that the
+ *       user has listed as accepted in a baseline file, is only noted.
+ *   <li>If there was no failure but the coverage has a <em>gap</em>, it goes on past the budget, in <em>extensions</em>
+ *       of a fixed length. A gap is an operation that never ran, or a required situation that never arose.
+ *   <li>If the failure is a mere difference between the states of the two models, it searches a little longer for a
+ *       failure with a <em>clear cause</em>. That is a crash, or a violated property such as {@code NoLostTags}, and
+ *       makes a better report.
  * </ol>
  */
 final class BudgetedSearch {
@@ -49,10 +48,11 @@ final class BudgetedSearch {
     private final RunSchedule schedule;
 
     private final RandomSearch search;
-    /** True if the user's design is tested, and false for pagetwin's own reference implementation. */
+    /** True if the user's design (a tag-saving scheme) is tested, and false for pagetwin's own implementation. */
     private final boolean testsGivenDesign;
 
     private final Predicate<RandomSearch.FailingRun> isKnown;
+    /** The budget, the seed, the signal to stop and the progress display. */
     private final RunContext context;
 
     /** Samples the steps over time, for the HTML report. */
@@ -63,7 +63,7 @@ final class BudgetedSearch {
     /** The user's {@code --steps}, or else the default number. */
     private final long budgetSteps;
 
-    /** The known failures that the search has met. Each is given by its signature, the text that a baseline lists. */
+    /** The known failures that the search has met, each as its signature: the text that a baseline file has for it. */
     private final Set<String> knownSignatures = new TreeSet<>();
 
     /** The steps that the extensions have added to the budget. */
@@ -73,8 +73,8 @@ final class BudgetedSearch {
      * Prepares a search.
      *
      * @param search the search to run, which follows {@code schedule}
-     * @param testsGivenDesign whether the user's design is tested. A design may decline optional actions, so that some
-     *     operations can never run. Those operations are then no gap in the coverage
+     * @param testsGivenDesign whether the user's design is tested. A design can make some operations impossible, so
+     *     those do not count as gaps in the coverage
      * @param isKnown selects the failures that the search continues past
      */
     BudgetedSearch(
@@ -94,8 +94,8 @@ final class BudgetedSearch {
     /** Returns the first new failure, or null. */
     RandomSearch.@Nullable FailingRun run() {
         Duration time = context.budget().time();
-        // The search skips each failure that is not "wanted", and passes it to this listener. For now every new failure
-        // is wanted, so the skipped failures are the known failures.
+        // The search stops at a "wanted" failure. It skips any other failure, and passes that to this listener. For now
+        // every new failure is wanted, so the listener gets exactly the known failures.
         search.setUnwantedFailureListener(this::addKnown);
         Limit budget = time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time);
         RandomSearch.FailingRun found = continueSearch(budget, this::isNew);
@@ -130,10 +130,10 @@ final class BudgetedSearch {
 
     /** Shows the progress as a share of the whole budget, whether that is steps or time. */
     private Progress progress() {
-        // The search reports "done" and "total" only for its current part, so they are ignored.
+        // "done" and "total" cover only the current call of search.run(), not the whole budget, so they are ignored.
         return (activity, done, total) -> {
             long steps = search.coverage().steps();
-            // Record a sample. The text is its label in the HTML report.
+            // The text is the sample's label in the HTML report.
             throughput.recordSample("all presets", steps);
             String text = steps == 0 ? activity : Phrases.count(steps, "random step");
             Duration time = context.budget().time();
@@ -146,9 +146,8 @@ final class BudgetedSearch {
     }
 
     /**
-     * Whether to go on past the budget. Whether the report shows a gap in the coverage should not depend on the seed or
-     * on the speed of the machine. So the search tries to close the gap. A budget that the user has given with
-     * {@code --steps} is never exceeded.
+     * Whether to go on past the budget to close a gap in the coverage. Without extensions, an unlucky seed or a slow
+     * host could cause a gap in the report. A budget that the user has given with {@code --steps} is never exceeded.
      */
     private boolean needsExtension() {
         boolean userHasSetSteps = context.budget().steps() != null;
@@ -158,21 +157,21 @@ final class BudgetedSearch {
                 && hasCoverageGap();
     }
 
-    /** Whether some operation has never run, or some required situation ("condition") has never been reached. */
+    /** Whether something required is missing, or a condition that the design expects to hold sometimes never held. */
     private boolean hasCoverageGap() {
         return !requiredButMissing().isEmpty()
                 || !search.coverage().conditionsNeverMet().isEmpty();
     }
 
-    /** The names of the operations and properties that the search must reach, and has not reached yet. */
+    /** The names of the required operations that never ran, and of the required properties that never applied. */
     private List<String> requiredButMissing() {
         return new UnreachedCoverage(search.rows(), search.coverage(), testsGivenDesign).requiredButMissing();
     }
 
     /**
-     * Runs one extension. A preset is a named machine configuration with a set of operations. If some operations never
-     * ran, the extension is a separate search of only the tiny presets that enable one of them. If there is no such
-     * preset, the main search just goes on.
+     * Runs one extension, aimed at the operations that never ran. A <em>preset</em> is a named machine size with a set
+     * of enabled operations. The extension is a separate search of the tiny presets that enable a missing operation. If
+     * there is no such preset, the main search just goes on.
      */
     private RandomSearch.@Nullable FailingRun runExtension() {
         extraSteps += STEPS_PER_EXTENSION;

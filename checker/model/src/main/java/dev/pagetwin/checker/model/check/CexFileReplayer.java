@@ -37,12 +37,13 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Replays counterexample files, and collects the results. There are two modes:
+ * Replays counterexample files, and collects the results. A file runs on a <em>design</em>, a scheme for managing
+ * memory tags. There are two modes:
  *
  * <ul>
  *   <li>If the user has given a design, every file runs on that design, and is expected to pass.
- *   <li>Otherwise each file runs on the design that it names. If it names a seeded (deliberately planted) bug,
- *       it is expected to fail as recorded.
+ *   <li>Otherwise each file runs on the design that it names. If the file also names a <em>seeded bug</em>, one that
+ *       pagetwin keeps on purpose, it is expected to fail as recorded.
  * </ul>
  *
  * <p>Each file gives one {@link TestResult}. This class describes what has happened as a small record, such as
@@ -50,7 +51,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * skip.
  */
 public final class CexFileReplayer {
-    /** The user's design, a scheme for managing memory tags; null to run each file on the design that it names. */
+    /** The user's design; null to run each file on the design that it names. */
     private final @Nullable Design userDesign;
 
     /** What is compared after each step on the user's design. */
@@ -103,7 +104,8 @@ public final class CexFileReplayer {
     private TestResult replayFile(Path path) {
         try {
             CexFiles.Input input = CexFiles.readUnparsed(path);
-            // A file holds either steps of the model, or system calls for a real kernel. The latter are skipped here.
+            // A file holds either steps of the model, or system calls for a real kernel. Only steps can be replayed
+            // here.
             if (input.hasSystemCalls()) {
                 return ModelVerdicts.judge(
                         new Inapplicable(input.name(), "a program of system calls needs pagetwin linux replay"));
@@ -113,10 +115,10 @@ public final class CexFileReplayer {
             return given == null ? replayOnItsOwnDesign(file) : replayOnDesign(file, given, compare);
         } catch (BadInput e) {
             readErrors.addAll(e.lines());
+            TestResult result = ModelVerdicts.judge(
+                    new UnusableFile(path.toString(), e.lines().get(0)));
             // The location makes the report point at the file.
-            return ModelVerdicts.judge(
-                            new UnusableFile(path.toString(), e.lines().get(0)))
-                    .withLocation(Locations.ofStaleFile(path.toString()));
+            return result.withLocation(Locations.ofStaleFile(path.toString()));
         }
     }
 
@@ -134,15 +136,15 @@ public final class CexFileReplayer {
         String bug = cex.bug();
         try {
             return bug == null ? replayOnDesign(file, design, cex.compare()) : replayOnSeededBug(file, bug, design);
-        } catch (ReferenceBug ofReference) {
-            return failureOfReference(file, ofReference);
+        } catch (ReferenceBug referenceBug) {
+            return failureOfReference(file, referenceBug);
         }
     }
 
     /**
-     * The result for a file whose steps also fail on the reference implementation, pagetwin's own design that should be
-     * correct. Every design builds on the reference's code, so the bug is in that code. The failure is therefore
-     * reported for the reference, and not for the file's design.
+     * The result for a file whose steps also fail on the <em>reference</em>, pagetwin's own implementation. Every
+     * design builds on the reference's code, so the bug is in that code. The failure is therefore reported for the
+     * reference, and not for the file's design.
      */
     private static TestResult failureOfReference(CexFile file, ReferenceBug bug) {
         Counterexample cex = file.counterexample();
@@ -167,7 +169,7 @@ public final class CexFileReplayer {
      */
     private TestResult replayOnSeededBug(CexFile file, String bug, Design design) {
         Counterexample cex = file.counterexample();
-        // This throws BadInput if the file is too long.
+        // This throws BadInput if the replay would take too long.
         CexFiles.rejectIfProblem(file, ReplayCost.tooLongToReplay(cex));
         // findings() is the strict check, which lists every difference from the file. reproduces() is the lenient
         // check, which tests only the results and the failure.
@@ -175,6 +177,7 @@ public final class CexFileReplayer {
         // Each problem starts with the file's name, which the result already has.
         String message = String.join("; ", problems).replace(file.name() + ": ", "");
         if (!problems.isEmpty() && !verifier.reproduces(cex, design, Designs.reference())) {
+            // The signature is the text by which a user can list this failure as known.
             TestResult result = ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ false, message))
                     .withSignature(cex.id() + ": " + message)
                     .withLocation(Locations.ofStaleFile(file.name()));
@@ -189,14 +192,14 @@ public final class CexFileReplayer {
 
     /** Runs a file's steps on a design. They pass if the design agrees with the specification. */
     private TestResult replayOnDesign(CexFile file, Design design, Compare comparison) {
-        // These two calls throw BadInput if the file is too long, or was made for other parameters of the design.
+        // These throw BadInput if the run would take too long, or the file was made for other parameters of the design.
         CexFiles.rejectIfProblem(file, ReplayCost.tooLongToRun(file.counterexample()));
         DesignField.requireSameParameters(file.counterexample(), design);
         TargetReplay result = TargetReplay.of(file.counterexample(), design, comparison);
-        // The reason why the file does not apply to this design, or null if the file has run.
-        String skipped = result.skipReason();
-        if (skipped != null) {
-            return ModelVerdicts.judge(new Inapplicable(file.name(), skipped));
+        // Null unless the file does not apply to this design.
+        String skipReason = result.skipReason();
+        if (skipReason != null) {
+            return ModelVerdicts.judge(new Inapplicable(file.name(), skipReason));
         }
         // Both are null if the steps pass. Otherwise the divergence says how the design differs from the specification,
         // and "failure" is the counterexample as it has run on this design.

@@ -15,12 +15,15 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Shrink passes that change the values of arguments. Each is a {@link ShrinkPass}: it offers edited runs to the
- * {@link BestRun}, and returns whether any run was accepted. {@link SimplicityRanking} ranks the values, from 0 for the
- * simplest.
+ * Shrinks a failing run by changing the arguments of its steps. Each <em>pass</em> ({@link ShrinkPass}) offers edited
+ * runs to {@link BestRun}, which accepts a run if it is simpler and has the same failure. A pass returns whether any
+ * run was accepted.
  *
- * <p>An accepted candidate replaces the best run in the middle of a pass. So the loops ask {@link #stepHasArgument}
- * whether the step at an index still has the argument that they are changing.
+ * <p>{@link SimplicityRanking} gives each value of an argument a <em>rank</em>, from 0 for the simplest. An <em>id</em>
+ * is a value that names an object, such as a process or a page frame.
+ *
+ * <p>An accepted run replaces the best run in the middle of a pass. So the loops ask {@link #stepHasArgument} whether
+ * the step at an index still has the argument that they are changing.
  */
 final class ArgumentPasses {
     /**
@@ -35,25 +38,25 @@ final class ArgumentPasses {
         this.simplicity = simplicity;
     }
 
-    /** The arguments of the operation at an index; empty if out of range. */
+    /** The arguments of the step at an index; empty if out of range. */
     static List<OpKind.Arg> argumentsOfStep(BestRun best, int index) {
         return index < best.size() ? Ops.kindOf(best.ops().get(index)).args() : List.of();
     }
 
-    /** Whether the operation at an index still has this argument; the run may have changed. */
+    /** Whether the step at an index still has this argument; the run may have changed. */
     static boolean stepHasArgument(BestRun best, int index, OpKind.Arg arg) {
         return argumentsOfStep(best, index).contains(arg);
     }
 
     /** The values to try, simplest first, excluding the current value. */
     List<@Nullable Object> alternatives(BestRun best, int index, OpKind.Arg arg) {
-        List<@Nullable Object> candidates = simplicity.valuesSimplestFirst(arg);
+        List<@Nullable Object> valuesByRank = simplicity.valuesSimplestFirst(arg);
         if (!stepHasArgument(best, index, arg)) {
             return List.of();
         }
         int currentRank = simplicity.rank(arg, best.ops().get(index));
         TreeSet<Integer> ranks = new TreeSet<>();
-        for (int rank = 0; rank < Math.min(candidates.size(), SIMPLEST_VALUES_TRIED); rank++) {
+        for (int rank = 0; rank < Math.min(valuesByRank.size(), SIMPLEST_VALUES_TRIED); rank++) {
             ranks.add(rank);
         }
         ranks.add(currentRank / 2);
@@ -61,7 +64,7 @@ final class ArgumentPasses {
         List<@Nullable Object> values = new ArrayList<>();
         for (int rank : ranks) {
             if (rank != currentRank) {
-                values.add(candidates.get(rank));
+                values.add(valuesByRank.get(rank));
             }
         }
         return values;
@@ -83,14 +86,20 @@ final class ArgumentPasses {
         return accepted;
     }
 
-    /** Drops a race, or moves it to an earlier moment or a lower address. */
+    /**
+     * Simplifies each <em>race</em>, an action of another CPU in the middle of a step. Drops the race, or moves it to
+     * an earlier moment or a lower address.
+     */
     static boolean simplifyRaces(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size(); i++) {
             if (best.ops().get(i) instanceof Raced raced) {
-                int index = i;
-                accepted |=
-                        simplerRaces(raced).stream().anyMatch(op -> best.offer(StepEdits.with(best.ops(), index, op)));
+                for (Op simpler : simplerRaces(raced)) {
+                    if (best.offer(StepEdits.with(best.ops(), i, simpler))) {
+                        accepted = true;
+                        break;
+                    }
+                }
             }
         }
         return accepted;
@@ -98,23 +107,26 @@ final class ArgumentPasses {
 
     /** The step without its race, and then with each simpler race. */
     private static List<Op> simplerRaces(Raced raced) {
-        // alone() is the step without its race. A race's number says at which trylock, read or write the race happens.
+        Op withoutRace = raced.alone();
         if (!(raced.race() instanceof PteRace race)) {
-            return List.of(raced.alone(), new Raced(raced.alone(), new LockRace(1)));
+            // The other CPU holds a lock. In the simplest such race, the step's first trylock fails.
+            return List.of(withoutRace, new Raced(withoutRace, new LockRace(/* number= */ 1)));
         }
-        List<Op> simpler = new ArrayList<>(List.of(raced.alone()));
+        // The other CPU accesses a PTE, just before the step's nth write or read of it. The race's number is that n.
+        List<Op> simpler = new ArrayList<>(List.of(withoutRace));
         for (int number = 1; number <= Math.min(SIMPLEST_VALUES_TRIED, race.number()); number++) {
             for (int va : List.of(0, race.va().index() / 2, race.va().index())) {
+                // A race before a write counts as simpler than a race before a read.
                 for (boolean beforeWrite : List.of(true, race.beforeWrite())) {
                     simpler.add(new Raced(
-                            raced.alone(), new PteRace(race.access(), race.mm(), Va.of(va), beforeWrite, number)));
+                            withoutRace, new PteRace(race.access(), race.mm(), Va.of(va), beforeWrite, number)));
                 }
             }
         }
         return simpler;
     }
 
-    /** Changes two arguments of one operation, such as a page fault's page and write flag. */
+    /** Changes two arguments of one step, such as a page fault's page and write flag. Slow, so only for short runs. */
     boolean changeArgumentPairs(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size() && best.isShort(); i++) {
@@ -133,33 +145,36 @@ final class ArgumentPasses {
         List<Id> used = StepEdits.idsUsedBy(best.ops());
         for (@Nullable Object firstValue : alternatives(best, index, first)) {
             for (@Nullable Object secondValue : alternatives(best, index, second)) {
-                boolean usesOnlyKnownIds = introducesNoId(firstValue, used) && introducesNoId(secondValue, used);
-                if (usesOnlyKnownIds
+                boolean introducesId = isNewId(firstValue, used) || isNewId(secondValue, used);
+                if (!introducesId
                         && stepHasArgument(best, index, first)
                         && stepHasArgument(best, index, second)
                         && !best.isOutOfBudget()) {
-                    Op op = StepEdits.with(
-                            StepEdits.with(best.ops().get(index), first, firstValue), second, secondValue);
-                    accepted |= best.offer(StepEdits.with(best.ops(), index, op));
+                    Op firstChanged = StepEdits.with(best.ops().get(index), first, firstValue);
+                    Op pairChanged = StepEdits.with(firstChanged, second, secondValue);
+                    accepted |= best.offer(StepEdits.with(best.ops(), index, pairChanged));
                 }
             }
         }
         return accepted;
     }
 
-    private static boolean introducesNoId(@Nullable Object value, List<Id> used) {
-        return !(value instanceof Id id) || used.contains(id);
+    private static boolean isNewId(@Nullable Object value, List<Id> used) {
+        return value instanceof Id id && !used.contains(id);
     }
 
-    /** Replaces all occurrences of an argument value together, such as a tag that is stored and later checked. */
+    /**
+     * Replaces all occurrences of an argument value together, such as a tag that is stored and later checked. Ids are
+     * left to {@link RenumberingPasses}.
+     */
     boolean changeValueInAllSteps(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size(); i++) {
             for (OpKind.Arg arg : argumentsOfStep(best, i)) {
                 for (@Nullable Object value : alternatives(best, i, arg)) {
                     if (!SimplicityRanking.isId(arg) && stepHasArgument(best, i, arg) && !best.isOutOfBudget()) {
-                        accepted |= best.offer(
-                                replaced(best.ops(), arg, arg.of(best.ops().get(i)), value));
+                        Object current = arg.of(best.ops().get(i));
+                        accepted |= best.offer(replaced(best.ops(), arg, current, value));
                     }
                 }
             }
@@ -167,14 +182,15 @@ final class ArgumentPasses {
         return accepted;
     }
 
-    private static List<Op> replaced(List<Op> ops, OpKind.Arg sample, @Nullable Object from, @Nullable Object to) {
+    /** Replaces {@code from} with {@code to} in every argument that has the name and type of {@code target}. */
+    private static List<Op> replaced(List<Op> ops, OpKind.Arg target, @Nullable Object from, @Nullable Object to) {
         return ops.stream()
                 .map(op -> StepEdits.mapArguments(
-                        op, (arg, old) -> sameDomain(arg, sample) && Objects.equals(old, from) ? to : old))
+                        op, (arg, old) -> hasSameNameAndType(arg, target) && Objects.equals(old, from) ? to : old))
                 .toList();
     }
 
-    private static boolean sameDomain(OpKind.Arg a, OpKind.Arg b) {
+    private static boolean hasSameNameAndType(OpKind.Arg a, OpKind.Arg b) {
         return a.name().equals(b.name()) && a.type() == b.type();
     }
 }

@@ -10,24 +10,23 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Holds the best failing run that the {@link Minimiser} has so far. The minimiser has several <em>passes</em>, each
- * with its own way of editing steps. A pass reads the best run's steps, edits them, and {@link #offer offers} the
- * result as a <em>candidate</em>. This class runs the candidate. It adopts the candidate if that has the same failure
- * and a smaller {@link RunComplexity}, which ranks runs by how short and simple they are. Each run of a candidate is
- * one <em>trial</em>, and counts against the budget.
+ * Holds the simplest failing run that the {@link Minimiser} has found so far while shrinking.
+ *
+ * <p>The minimiser edits the steps of this run, and {@link #offer offers} the result as a <em>candidate</em>. This
+ * class runs the candidate, and accepts it if it has the same failure and a smaller {@link RunComplexity} (it is
+ * shorter or simpler). Each run of a candidate is one <em>trial</em>, and counts against the budget.
  *
  * <p>An edit can make later steps impossible. The specification <em>rejects</em> such a step, which then has no effect.
- * Rejected steps are dropped from each candidate. A <em>rare call</em> is a system call that few programs make. A
- * counterexample should avoid rare calls, since a reader would wrongly blame them for the bug.
+ * Rejected steps are dropped from each candidate.
  */
 final class BestRun {
-    /** A run with at most this many steps is short enough for the passes that take quadratic time. */
+    /** A run with at most this many steps is short enough for the edits that take quadratic time. */
     private static final int MAX_SHORT_LENGTH = 40;
 
     /** Longer candidates are not remembered, so that long runs do not fill the memory. */
     private static final int MAX_REMEMBERED_LENGTH = 64;
 
-    /** Runs a list of steps. */
+    /** Runs a list of steps on the specification and the implementation. */
     private final Trial trial;
 
     private final FailureIdentity wantedFailure;
@@ -41,7 +40,11 @@ final class BestRun {
 
     private long trials;
     private boolean isOutOfBudget;
+
+    /** Set by {@link #avoidOverlappingCalls}. */
     private boolean countsOverlappingCalls;
+
+    /** Set by {@link #avoidRareCalls}. */
     private boolean avoidsRareCalls;
 
     /** The best run so far. */
@@ -82,10 +85,13 @@ final class BestRun {
         refused.clear();
     }
 
-    /** From now on, a candidate is refused if it has more rare calls than the best run. See {@link CommonCalls}. */
+    /**
+     * From now on, a candidate is refused if it has more <em>rare calls</em> than the best run. These are system calls
+     * that few programs make. A reader would wrongly blame such a call for the bug: see {@link CommonCalls}.
+     */
     void avoidRareCalls() {
         avoidsRareCalls = true;
-        // A candidate that was refused as too long may now be accepted for having fewer rare calls.
+        // offerWithFewerRareCalls() may accept a candidate that offer() has refused as too long.
         refused.clear();
     }
 
@@ -114,7 +120,7 @@ final class BestRun {
         return run.ops().size();
     }
 
-    /** Whether the best run is short enough for the passes that take quadratic time. */
+    /** Whether the best run is short enough for the edits that take quadratic time. */
     boolean isShort() {
         return size() <= MAX_SHORT_LENGTH;
     }
@@ -232,7 +238,7 @@ final class BestRun {
         }
     }
 
-    /** Returns the steps of a run that the specification has accepted. The last step, which fails, always stays. */
+    /** Returns the steps of a run without the rejected steps. The last step, which fails, always stays. */
     static List<Op> withoutRejected(Run run) {
         List<Op> rest = new ArrayList<>();
         int last = run.ops().size() - 1;

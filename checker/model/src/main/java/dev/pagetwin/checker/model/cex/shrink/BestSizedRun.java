@@ -13,18 +13,19 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Holds the smallest failing run that the {@link SizeShrinker} has so far. Each edit of that run yields a
+ * Holds the smallest failing run that the {@link SizeShrinker} has found so far. Each edit of that run yields a
  * <em>candidate</em>, which {@link #offer} runs and adopts if it still has the same failure.
  *
- * <p>The <em>size</em> of a run is its number of steps times the entries (PTEs, frames, slots and so on) of its
- * machine. This class charges each candidate to the budget, and renews the budget whenever the size has clearly fallen.
+ * <p>Running a candidate uses up some of a budget of work. The budget is renewed whenever the best run has become
+ * clearly smaller. The <em>size</em> of a run is its number of steps times the number of PTEs, frames, swap slots and
+ * shmem pages in its simulated machine.
  */
 final class BestSizedRun {
     /**
-     * A run counts as clearly smaller once its size (steps times entries) has fallen by a fifth. The budget is renewed
-     * only then, so the number of renewals grows only with the logarithm of the size.
+     * A run counts as clearly smaller once its size has fallen by a fifth. The budget is renewed only then, so the
+     * number of renewals grows only with the logarithm of the size.
      */
-    private static final int PROGRESS_ONE_IN = 5;
+    private static final int REQUIRED_GAIN_DIVISOR = 5;
 
     /** The number of final steps of a candidate that get every check. The steps before them get only quick checks. */
     private static final int THOROUGH_STEPS = 4;
@@ -40,7 +41,9 @@ final class BestSizedRun {
     /** The operations that a candidate may use. */
     private final Predicate<Op> allowed;
 
+    /** Signals that shrinking has been cancelled. */
     private final Stop stop;
+
     private final ShrinkWorkBudget budget;
 
     private SizedRun best;
@@ -89,7 +92,8 @@ final class BestSizedRun {
             return false;
         }
         best = new SizedRun(candidate.bounds(), withoutRejectedSteps(candidate.bounds(), run));
-        boolean isClearlySmaller = sizeOf(best) < sizeAtLastProgress - sizeAtLastProgress / PROGRESS_ONE_IN;
+        long requiredGain = sizeAtLastProgress / REQUIRED_GAIN_DIVISOR;
+        boolean isClearlySmaller = sizeOf(best) < sizeAtLastProgress - requiredGain;
         if (isClearlySmaller) {
             sizeAtLastProgress = sizeOf(best);
             budget.renew();
@@ -97,11 +101,11 @@ final class BestSizedRun {
         return true;
     }
 
-    /** The steps of a failing run without the rejected steps, if they still fail; otherwise all its steps. */
+    /** Returns the steps of a failing run without the rejected steps. If that loses the failure, returns all steps. */
     private List<Op> withoutRejectedSteps(Bounds bounds, Run run) {
-        List<Op> effective = BestRun.withoutRejected(run);
-        Run stripped = effective.size() < run.ops().size() ? runIfSameFailure(new SizedRun(bounds, effective)) : null;
-        return stripped == null ? run.ops() : stripped.ops();
+        List<Op> rest = BestRun.withoutRejected(run);
+        Run shorterRun = rest.size() < run.ops().size() ? runIfSameFailure(new SizedRun(bounds, rest)) : null;
+        return shorterRun == null ? run.ops() : shorterRun.ops();
     }
 
     private static long sizeOf(SizedRun run) {
@@ -118,20 +122,20 @@ final class BestSizedRun {
             return null;
         }
 
-        int briefSteps = Math.max(0, ops.size() - THOROUGH_STEPS);
-        budget.charge(candidate.bounds(), ops.size(), briefSteps);
+        int quicklyCheckedSteps = Math.max(0, ops.size() - THOROUGH_STEPS);
+        budget.charge(candidate.bounds(), ops.size(), quicklyCheckedSteps);
         try {
-            Run run = Run.of(candidate.bounds(), design, compare, ops, briefSteps);
+            Run run = Run.of(candidate.bounds(), design, compare, ops, quicklyCheckedSteps);
             return hasWantedFailure(candidate.bounds(), run) ? run : null;
         } catch (BadInput e) {
-            // The design does not boot at this size, so the failure cannot be shown there.
+            // The implementation does not boot at this size, so the failure cannot be shown there.
             return null;
         }
     }
 
     /**
-     * Whether the run has the wanted failure. If the design is a patch, a failure that also occurs without the patch is
-     * another bug, and does not count.
+     * Whether the run has the wanted failure. If the implementation is patched code, a failure that also occurs without
+     * the patch is another bug, and does not count.
      */
     boolean hasWantedFailure(Bounds bounds, Run run) {
         return wantedFailure.matches(run.divergence()) && !design.failsWithoutPatch(bounds, compare, run);

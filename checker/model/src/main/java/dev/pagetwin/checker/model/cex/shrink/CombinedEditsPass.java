@@ -9,18 +9,27 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A {@link ShrinkPass} that makes three edits at once: it changes an argument, replaces one id (a process,
- * address, frame or slot) by another, and removes a step. For example, a needless fork with copy-on-write moves the
- * failure to another page or into the child. No single edit removes that fork and keeps the failure.
+ * Shrinks a failing run by making three edits at once:
  *
- * <p>Each method makes one of the edits in every way, and hands the result to the next. Each method returns whether
- * {@link BestRun} accepted a candidate.
+ * <ol>
+ *   <li>{@link #tryEachValue} changes an argument that is not an id. An <em>id</em> names a process, address, frame or
+ *       slot.
+ *   <li>{@link #tryEachIdReplacement} replaces one id by another.
+ *   <li>{@link #tryEachRemoval} removes a step, and offers the result to {@link BestRun}.
+ * </ol>
+ *
+ * <p>Each of these methods makes its edit in every possible way, and calls the next method on each result. Each returns
+ * whether {@link BestRun} accepted a run as simpler and still failing.
+ *
+ * <p>Single edits are not always enough. Suppose that a run has a needless fork, and then fails in the child or on a
+ * copied page. Removing the fork alone loses the failure, because the later steps still name that child or page.
  */
 final class CombinedEditsPass {
-    private final ArgumentPasses values;
+    /** Supplies the values to try for an argument. */
+    private final ArgumentPasses argumentPasses;
 
-    CombinedEditsPass(ArgumentPasses values) {
-        this.values = values;
+    CombinedEditsPass(ArgumentPasses argumentPasses) {
+        this.argumentPasses = argumentPasses;
     }
 
     boolean run(BestRun best) {
@@ -35,18 +44,20 @@ final class CombinedEditsPass {
         return accepted;
     }
 
-    private boolean tryEachValue(BestRun best, int place, OpKind.Arg arg) {
+    private boolean tryEachValue(BestRun best, int stepIndex, OpKind.Arg arg) {
         boolean accepted = false;
-        for (@Nullable Object value : values.alternatives(best, place, arg)) {
-            if (ArgumentPasses.stepHasArgument(best, place, arg)) {
-                Op op = StepEdits.with(best.ops().get(place), arg, value);
-                accepted |= tryEachMerge(best, StepEdits.with(best.ops(), place, op));
+        for (@Nullable Object value : argumentPasses.alternatives(best, stepIndex, arg)) {
+            // An accepted run replaces the best run, so there may now be another step at this index.
+            if (ArgumentPasses.stepHasArgument(best, stepIndex, arg)) {
+                Op op = StepEdits.with(best.ops().get(stepIndex), arg, value);
+                accepted |= tryEachIdReplacement(best, StepEdits.with(best.ops(), stepIndex, op));
             }
         }
         return accepted;
     }
 
-    private static boolean tryEachMerge(BestRun best, List<Op> edited) {
+    /** Tries the steps as they are, and then with each id replaced by each other id of the same type. */
+    private static boolean tryEachIdReplacement(BestRun best, List<Op> edited) {
         boolean accepted = tryEachRemoval(best, edited);
         List<Id> ids = StepEdits.idsUsedBy(edited);
         for (Id from : ids) {
@@ -60,7 +71,8 @@ final class CombinedEditsPass {
     }
 
     /**
-     * Tries the steps as they are, and without each one. Also tries exchanging two processes after the removed step.
+     * Tries the steps as they are, and then with each step removed in turn. After a removal, it also tries to exchange
+     * the first process with each other process in the later steps.
      */
     private static boolean tryEachRemoval(BestRun best, List<Op> edited) {
         boolean accepted = best.offer(edited);

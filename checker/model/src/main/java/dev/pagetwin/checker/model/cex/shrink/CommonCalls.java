@@ -23,15 +23,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A shrink pass that replaces a rare system call by munmap or exit, even if that costs steps. This keeps a
- * counterexample from blaming the wrong call: a leak that ends in {@code MADV_FREE} looks like a bug of
+ * Simplifies a failing run by replacing a rare system call with munmap or exit, even if the run gets longer. This keeps
+ * a counterexample from blaming the wrong call. For example, a leak that ends in {@code MADV_FREE} looks like a bug of
  * {@code MADV_FREE}, although every program that frees memory may have that leak.
  *
- * <p>A <em>call</em> can take several steps: munmap and exit are followed by a <em>zap</em> step for each PTE that they
- * clear. The {@link Minimiser} runs this pass when no other pass helps.
+ * <p>A call can take several steps: munmap and exit are followed by a zap step for each PTE that they clear. The {@link
+ * Minimiser} tries this replacement when no other edit helps.
  */
 final class CommonCalls {
-    /** The calls and accesses of an ordinary program. */
+    /** The calls and accesses of an ordinary program; all others are rare. A {@code Bulk} step is a whole call. */
     private static final Set<Class<? extends Op>> COMMON = Set.of(
             Mmap.class,
             Munmap.class,
@@ -55,7 +55,7 @@ final class CommonCalls {
         this.simplicity = simplicity;
     }
 
-    /** The number of steps that begin a call which is rarer than munmap and exit. */
+    /** The number of rare calls in these steps. */
     static long countRare(List<Op> ops) {
         return ops.stream().filter(CommonCalls::isRare).count();
     }
@@ -81,18 +81,19 @@ final class CommonCalls {
     }
 
     /**
-     * Removes all steps of the rare call, and tries a munmap or exit in their place, from the position of the call's
-     * last step back to its first.
+     * Removes all steps of the rare call, and inserts a munmap or exit instead. Steps of other calls may lie between
+     * the removed steps. So it tries each position from that of the last removed step back to that of the first.
      */
     private boolean replace(BestRun best, int rareStep, int maxSteps) {
         List<Op> ops = best.ops();
         // For each step, the index of the first step of its call.
         List<Integer> callStartOfStep = simplicity.groupIntoCalls(ops).firstSteps();
-        Integer callStart = callStartOfStep.get(rareStep);
+        int callStart = callStartOfStep.get(rareStep);
         List<Op> otherSteps = new ArrayList<>();
+        // Positions are indices in otherSteps. Nothing is removed before callStart, so that is a position too.
         int lastPosition = 0;
         for (int step = 0; step < ops.size(); step++) {
-            if (callStartOfStep.get(step).equals(callStart)) {
+            if (callStartOfStep.get(step) == callStart) {
                 lastPosition = otherSteps.size();
             } else {
                 otherSteps.add(ops.get(step));
@@ -110,7 +111,12 @@ final class CommonCalls {
         return false;
     }
 
-    /** The steps of each munmap, and then of each exit, that can follow these steps. */
+    /**
+     * Lists the munmaps, and then the exits, that can run after the steps {@code before}. Each call is a list of steps.
+     * A munmap covers either one page or the whole address space.
+     *
+     * @param ids the processes and addresses to try; other ids, such as frames, are ignored
+     */
     private List<List<Op>> unmappingCalls(List<Op> before, List<Id> ids) {
         Machine machine = Machine.boot(bounds);
         for (Op op : before) {
@@ -122,7 +128,7 @@ final class CommonCalls {
             if (process instanceof MmId mm) {
                 for (Id address : ids) {
                     if (address instanceof Va va) {
-                        munmaps.add(withZaps(new Munmap(mm, va, 1), mm, machine));
+                        munmaps.add(withZaps(new Munmap(mm, va, /* len= */ 1), mm, machine));
                     }
                 }
                 munmaps.add(withZaps(new Munmap(mm, Va.of(0), bounds.vas()), mm, machine));
@@ -140,7 +146,7 @@ final class CommonCalls {
         List<Op> steps = new ArrayList<>();
         Machine machine = before;
         Op next = call;
-        // A null guard means that the specification allows the step. The limit allows a zap for each address.
+        // guard() is null if the specification allows the step. The size limit leaves room for a zap of every address.
         while (next.guard(machine) == null && steps.size() <= bounds.vas() + 1) {
             steps.add(next);
             machine = next.apply(machine).machine();

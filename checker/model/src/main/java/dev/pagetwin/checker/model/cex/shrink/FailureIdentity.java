@@ -6,12 +6,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says when two failures count as the same. Shrinking accepts a smaller run only if its failure has this identity, so
- * that it does not slip from one bug to another.
+ * Says when two failures count as the same. Shrinking accepts a smaller run only if its failure {@link #matches} this
+ * identity, so that it does not end up showing a different bug. A failure is described by a {@link Divergence}.
  *
- * @param failure the failure class
- * @param broken the properties that must be violated; others may be too
- * @param headline what a report must begin with, or null if that may change
+ * @param failure the kind of failure, such as a crash or a violated invariant
+ * @param broken the names of the properties (such as invariants) that must be violated; others may be violated too
+ * @param headline the first violated property and the exception type that the failure must have, or null if any will do
  */
 public record FailureIdentity(
         FailureClass failure, List<String> broken, @Nullable Headline headline) {
@@ -25,11 +25,11 @@ public record FailureIdentity(
         static Headline of(Divergence divergence) {
             String property =
                     divergence.broken().isEmpty() ? "" : divergence.broken().get(0);
-            if (divergence.failure() != FailureClass.CRASH
-                    || divergence.differences().isEmpty()) {
-                return new Headline(property, "");
-            }
-            return new Headline(property, divergence.differences().get(0).exceptionType());
+            // A crash stores its exception as the first "difference".
+            boolean hasException = divergence.failure() == FailureClass.CRASH
+                    && !divergence.differences().isEmpty();
+            String exception = hasException ? divergence.differences().get(0).exceptionType() : "";
+            return new Headline(property, exception);
         }
     }
 
@@ -37,25 +37,25 @@ public record FailureIdentity(
         broken = List.copyOf(broken);
     }
 
-    /** Matches each failure of the class that violates these properties, as a seeded bug declares them. */
+    /** Matches every failure of this kind that violates these properties, whatever its headline. */
     public FailureIdentity(FailureClass failure, List<String> broken) {
-        this(failure, broken, null);
+        this(failure, broken, /* headline= */ null);
     }
 
     /**
-     * Matches the failures that have the target's class and headline. Each of those has this same identity, so a
-     * failure cannot drift from one stage of shrinking to the next.
+     * Matches the failures that have the target's kind and headline. For any matching failure, this method returns the
+     * same identity again. So each stage of shrinking can compute the identity anew, and still looks for the same bug.
      */
     public static FailureIdentity of(Divergence target) {
-        return new FailureIdentity(target.failure(), List.of(), Headline.of(target));
+        return new FailureIdentity(target.failure(), /* broken= */ List.of(), Headline.of(target));
     }
 
-    /** This identity, for the failures that violate all of these properties. */
+    /** A copy that requires these properties to be violated, in place of {@code broken}. */
     public FailureIdentity withViolatedProperties(List<String> properties) {
         return new FailureIdentity(failure, properties, headline);
     }
 
-    /** Whether the divergence matches; false for null. */
+    /** Whether the failure has this identity. False for null, which stands for a run that has passed. */
     public boolean matches(@Nullable Divergence divergence) {
         return divergence != null
                 && divergence.failure() == failure

@@ -11,16 +11,22 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A {@link ShrinkPass} that inserts a new step, or replaces one or two steps with a new step. That opens a
- * different route to the failure, on which other steps may be redundant. Only steps that the specification accepts at
- * that point are tried.
+ * Shrinks a failing run by inserting a new step, or by replacing one or two steps with a new step. The new step may
+ * reach the failure in another way, so that other steps can be dropped. It is tried only where the specification allows
+ * it.
+ *
+ * <p>Each edited run is offered to {@link BestRun}, which accepts it if it is simpler and has the same failure. The
+ * methods return whether any run was accepted.
  */
 final class InsertionPass {
-    /** An inserted step gets only the simplest value of each argument that is not an id. */
-    private static final int ONE_VALUE = 1;
+    /**
+     * How many values of each argument are tried when a step is inserted. This does not limit an <em>id</em>, an
+     * argument that names an object such as a process or a frame.
+     */
+    private static final int VALUES_FOR_INSERTION = 1;
 
-    /** A step that replaces a pair gets the two simplest values, which covers both values of a boolean. */
-    private static final int TWO_VALUES = 2;
+    /** The same for a step that replaces a pair of steps. Two is enough for both values of a boolean. */
+    private static final int VALUES_FOR_PAIR = 2;
 
     private final Bounds bounds;
     private final SimplicityRanking simplicity;
@@ -31,7 +37,8 @@ final class InsertionPass {
     }
 
     boolean run(BestRun best) {
-        // This pass is slow, so it handles only short runs. First insert a step, and then replace each step.
+        // This is slow, so it handles only short runs. First only insert a step. Then remove each step in turn, and
+        // insert a step anywhere in the rest.
         boolean accepted = best.isShort() && tryInsertions(best, best.ops());
         for (int i = 0; i < best.size() && best.isShort(); i++) {
             List<Op> rest = new ArrayList<>(best.ops());
@@ -55,7 +62,7 @@ final class InsertionPass {
             for (Op op : before) {
                 machine = op.apply(machine).machine();
             }
-            for (Op op : candidateSteps(ops, TWO_VALUES)) {
+            for (Op op : candidateSteps(ops, VALUES_FOR_PAIR)) {
                 if (isAllowed(op, machine)) {
                     List<Op> candidate = new ArrayList<>(before);
                     candidate.add(op);
@@ -67,26 +74,27 @@ final class InsertionPass {
         return accepted;
     }
 
-    /** Whether the specification accepts a step in this state. */
+    /** Whether the specification allows a step in this state. */
     private static boolean isAllowed(Op op, Machine machine) {
         return op.guard(machine) == null;
     }
 
-    /** Tries each candidate operation at each position. */
-    private boolean tryInsertions(BestRun best, List<Op> rest) {
+    /** Tries each new step at each position of {@code ops}. */
+    private boolean tryInsertions(BestRun best, List<Op> ops) {
         boolean accepted = false;
-        List<Op> candidates = candidateSteps(best.ops(), ONE_VALUE);
+        List<Op> newSteps = candidateSteps(best.ops(), VALUES_FOR_INSERTION);
+        // The specification's state just before the position.
         Machine machine = Machine.boot(bounds);
-        for (int place = 0; place <= rest.size() && !best.isOutOfBudget(); place++) {
-            for (Op op : candidates) {
+        for (int position = 0; position <= ops.size() && !best.isOutOfBudget(); position++) {
+            for (Op op : newSteps) {
                 if (isAllowed(op, machine)) {
-                    List<Op> candidate = new ArrayList<>(rest);
-                    candidate.add(place, op);
+                    List<Op> candidate = new ArrayList<>(ops);
+                    candidate.add(position, op);
                     accepted |= best.offer(candidate);
                 }
             }
-            if (place < rest.size()) {
-                machine = rest.get(place).apply(machine).machine();
+            if (position < ops.size()) {
+                machine = ops.get(position).apply(machine).machine();
             }
         }
         return accepted;

@@ -18,7 +18,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * machine with two slots. Each such edit is kept only if the run still has the same failure.
  */
 final class MachineShrinker {
+    /** The smallest failing run so far. {@code offer} adopts a run with the same failure, and returns true. */
     private final BestSizedRun best;
+
     private final ShrinkWorkBudget budget;
 
     /** The implementation under test, which may not support every size. */
@@ -34,14 +36,18 @@ final class MachineShrinker {
     void shrinkMachine() {
         renumber();
         MachineDimension.ALL.forEach(this::lowerBound);
-        while (canHalveContpteBlocks(best.bounds()) && best.offer(best.run().withHalvedBlocks())) {
+        while (canHalveContpteBlocks(best.bounds())) {
+            boolean isAccepted = best.offer(best.run().withHalvedBlocks());
+            if (!isAccepted) {
+                break;
+            }
             renumber();
         }
     }
 
     /**
-     * A halved block must keep at least 2 PTEs. Blocks are not halved on a machine that has regions of dynamic tag
-     * storage.
+     * A halved block must keep at least 2 PTEs; {@code cont()} is the present number. Blocks are not halved on a
+     * machine that has {@code regions()}: ranges of RAM whose tag storage the kernel manages.
      */
     private static boolean canHalveContpteBlocks(Bounds bounds) {
         return bounds.cont() > 2 && bounds.regions().isEmpty();
@@ -55,17 +61,18 @@ final class MachineShrinker {
         int pagesPerFolio = 1 << best.bounds().order();
         for (Class<? extends Id> type : List.of(MmId.class, Va.class, Pfn.class, SlotId.class)) {
             // Ids move in aligned groups, which keeps large folios whole.
-            int group = type == MmId.class ? 1 : pagesPerFolio;
-            if (!best.offer(best.run().withIdsCompacted(type, group))) {
-                best.offer(best.run().withIdsShiftedDown(type, group));
+            int groupSize = type == MmId.class ? 1 : pagesPerFolio;
+            boolean isCompacted = best.offer(best.run().withIdsCompacted(type, groupSize));
+            if (!isCompacted) {
+                best.offer(best.run().withIdsShiftedDown(type, groupSize));
             }
         }
     }
 
     /**
-     * Lowers one bound as far as the failure remains. Most bugs allow the least value, so that value is tried first.
-     * After that this bisects between {@code tooLow}, the highest value that has lost the failure, and the value in the
-     * best run. An accepted value becomes the value in the best run.
+     * Lowers one bound to the smallest value at which the run still fails. Most bugs show at the least value, so that
+     * is tried first. Then this bisects. The lower end is {@code tooLow}, the highest value that was refused. The upper
+     * end is the value in the best run, which falls whenever a value is accepted.
      */
     private void lowerBound(MachineDimension dimension) {
         int tooLow = dimension.least() - 1;

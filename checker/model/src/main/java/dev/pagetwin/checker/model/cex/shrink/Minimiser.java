@@ -5,14 +5,15 @@ import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
 /**
- * Shrinks a failing run to one that is easier to read and has the same failure. Each {@link ShrinkPass} proposes edited
- * runs, and {@link BestRun} keeps those that still fail and have a smaller {@link RunComplexity}.
+ * Shrinks a failing run to one that is easier to read and has the same failure. Each <em>pass</em> ({@link ShrinkPass})
+ * tries one kind of edit, such as removing steps. {@link BestRun} keeps an edited run if it still fails and is simpler.
  *
  * <ol>
  *   <li>Run the cheap passes until none makes progress.
- *   <li>Try the expensive passes, and then replace a rare system call ({@link CommonCalls}). After any progress, go
- *       back to step 1.
- *   <li>Reorder steps so that calls interleave as little as the failure allows.
+ *   <li>Try the expensive passes. If none helps, replace a rare system call by munmap or exit ({@link CommonCalls}).
+ *       After any progress, go back to 1.
+ *   <li>A system call can take several steps. Reorder the steps so that different calls interleave as little as the
+ *       failure allows.
  * </ol>
  *
  * <p>The result is deterministic. Shrinking it again changes nothing, unless the budget ran out.
@@ -23,11 +24,13 @@ public final class Minimiser {
     /**
      * Shrinks while preserving the given failure.
      *
+     * @param bounds the sizes of the simulated machine
+     * @param trial runs a list of steps, and tells how it fails
      * @throws IllegalArgumentException if the operations do not produce that failure
      */
     public static MinimisedRun minimise(
             Bounds bounds, List<Op> ops, FailureIdentity wantedFailure, Trial trial, ShrinkBudget budget) {
-        return minimise(bounds, ops, wantedFailure, trial, budget, Integer.MAX_VALUE);
+        return minimise(bounds, ops, wantedFailure, trial, budget, /* maxSteps= */ Integer.MAX_VALUE);
     }
 
     /**
@@ -69,7 +72,7 @@ public final class Minimiser {
             madeProgress =
                     runEach(cheap, best) || runUntilProgress(expensive, best) || commonCalls.replaceOne(best, maxSteps);
         }
-        // This phase comes last, because the way to a shorter run often leads through a run whose calls overlap.
+        // This comes last, because the edits above often need overlapping calls on their way to a shorter run.
         separateOverlappingCalls(best, reordering, insertion);
         return new MinimisedRun(best.ops(), best.run(), best.trials(), ops.size(), best.isOutOfBudget());
     }
@@ -78,9 +81,12 @@ public final class Minimiser {
     private static void separateOverlappingCalls(BestRun best, ReorderingPasses reordering, InsertionPass insertion) {
         List<ShrinkPass> passes = List.of(
                 reordering::moveWholeCalls, ReorderingPasses::moveSingleSteps, RenumberingPasses::renumberByFirstUse);
-        if (best.isShort()) {
-            best.avoidOverlappingCalls();
+        if (!best.isShort()) {
+            // These passes are too slow for a long run.
+            return;
         }
+        // From here on, a run with fewer overlapping calls counts as simpler.
+        best.avoidOverlappingCalls();
         if (!best.hasOverlappingCalls()) {
             return;
         }

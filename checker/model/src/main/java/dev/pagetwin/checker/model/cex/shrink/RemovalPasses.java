@@ -5,16 +5,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Shrink passes that remove steps. Each is a {@link ShrinkPass}, and returns whether one of its candidates was
- * accepted.
+ * Shrinks a failing run by removing steps. Each method offers shorter runs to {@link BestRun}, which accepts a run if
+ * it has the same failure, and each returns whether any run was accepted. An accepted run becomes the best run at once,
+ * so {@code best.size()} can fall in the middle of a loop. The slow methods handle only short runs.
  */
 final class RemovalPasses {
-    /** The longest list of which all triples are tried. */
+    /** The most steps that a run may have if all triples of its steps are to be tried. */
     private static final int MAX_LENGTH_FOR_TRIPLES = 14;
 
     private RemovalPasses() {}
 
-    /** Removes halves, quarters and so on down to single operations, starting at the end. */
+    /** Tries to remove each half, then each quarter, and so on down to single steps, always from the end backwards. */
     static boolean removeChunks(BestRun best) {
         boolean accepted = false;
         for (int chunk = Math.max(1, best.size() / 2); chunk >= 1; chunk /= 2) {
@@ -28,7 +29,7 @@ final class RemovalPasses {
         return accepted;
     }
 
-    /** Removes any contiguous range, since a needless sequence of steps can often be removed only as a whole. */
+    /** Tries to remove each contiguous range, since needless steps can often be removed only all together. */
     static boolean removeRanges(BestRun best) {
         boolean accepted = false;
         for (int length = 2; length < best.size() && best.isShort(); length++) {
@@ -39,7 +40,10 @@ final class RemovalPasses {
         return accepted;
     }
 
-    /** Removes any two or three operations, since a call and its later steps depend on each other. */
+    /**
+     * Tries to remove each pair and each triple of steps. A system call can take several steps that are not adjacent,
+     * and they can only be removed together.
+     */
     static boolean removePairsAndTriples(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size() && best.isShort(); i++) {
@@ -59,12 +63,12 @@ final class RemovalPasses {
         return rest;
     }
 
-    /** Removes the operations at these indices, given in descending order. */
-    private static List<Op> without(List<Op> ops, List<Integer> places) {
+    /** Removes the steps at these indices, and ignores an index past the end. */
+    private static List<Op> without(List<Op> ops, List<Integer> descendingIndices) {
         List<Op> rest = new ArrayList<>(ops);
-        for (int place : places) {
-            if (place < rest.size()) {
-                rest.remove(place);
+        for (int index : descendingIndices) {
+            if (index < rest.size()) {
+                rest.remove(index);
             }
         }
         return rest;

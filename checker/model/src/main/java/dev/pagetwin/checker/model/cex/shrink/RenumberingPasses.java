@@ -17,33 +17,38 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Shrink passes that renumber ids: processes, addresses, frames, slots, file offsets and swap devices. Each is a
- * {@link ShrinkPass}, and returns whether one of its candidates was accepted. Renumbering can hide the failure, since
- * the first process is special and ranges must stay contiguous. So each candidate is run like any other edit.
+ * Simplifies a failing run by renumbering its <em>ids</em>: processes, addresses, frames, slots, file offsets and swap
+ * devices. Renumbering can make the failure disappear: for example, the first process is special, and ranges must stay
+ * contiguous. So each renumbered run is offered to {@link BestRun}, which accepts it only if it is simpler and has the
+ * same failure. The methods return whether any run was accepted.
  *
  * <p>To <em>merge</em> two ids is to replace every use of the first id with the second.
  */
 final class RenumberingPasses {
     private RenumberingPasses() {}
 
-    /** Renumbers ids by first use: all types together, then each separately. */
+    /**
+     * Numbers the ids from 0 in the order of their first use: frames p7, p2, p7 become p0, p1, p0. Tries all types of
+     * id together, and then each type separately.
+     */
     static boolean renumberByFirstUse(BestRun best) {
         List<Class<? extends Id>> types =
                 List.of(MmId.class, Va.class, Pfn.class, SlotId.class, Offset.class, SwapDeviceId.class);
-        boolean accepted = best.offer(renamed(best.ops(), Set.copyOf(types)));
+        boolean accepted = best.offer(numberedByFirstUse(best.ops(), Set.copyOf(types)));
         for (Class<? extends Id> type : types) {
-            accepted |= best.offer(renamed(best.ops(), Set.of(type)));
+            accepted |= best.offer(numberedByFirstUse(best.ops(), Set.of(type)));
         }
         return accepted;
     }
 
-    private static List<Op> renamed(List<Op> ops, Set<Class<? extends Id>> types) {
+    private static List<Op> numberedByFirstUse(List<Op> ops, Set<Class<? extends Id>> types) {
         Map<Id, Id> newIds = new HashMap<>();
-        Map<Class<?>, Integer> used = new HashMap<>();
+        Map<Class<?>, Integer> nextIndexByType = new HashMap<>();
+        // idsUsedBy() lists each id once, in the order of first use.
         for (Id id : StepEdits.idsUsedBy(ops)) {
             if (types.contains(id.getClass())) {
-                int index = used.getOrDefault(id.getClass(), 0);
-                used.put(id.getClass(), index + 1);
+                int index = nextIndexByType.getOrDefault(id.getClass(), 0);
+                nextIndexByType.put(id.getClass(), index + 1);
                 newIds.put(id, withIndex(id, index));
             }
         }
@@ -122,20 +127,20 @@ final class RenumberingPasses {
     }
 
     /**
-     * Returns the lower ids of the same type that are in use, and the lowest unused id. Other unused ids would give
-     * equivalent runs.
+     * Returns the ids that may replace this id: the lower ids of its type that are in use, and the first lower id that
+     * is not. One unused id is enough, since the others would give equivalent runs. If p0 and p3 are in use, the result
+     * for p5 is p0, p1, p3.
      */
     private static List<Id> lowerIds(Id id, List<Id> used) {
         List<Id> lower = new ArrayList<>();
-        boolean needsUnusedId = true;
+        boolean hasUnusedId = false;
         for (int index = 0; index < id.index(); index++) {
             Id other = withIndex(id, index);
-            boolean isUsed = used.contains(other);
-            if (isUsed || needsUnusedId) {
+            if (used.contains(other)) {
                 lower.add(other);
-            }
-            if (!isUsed) {
-                needsUnusedId = false;
+            } else if (!hasUnusedId) {
+                lower.add(other);
+                hasUnusedId = true;
             }
         }
         return lower;

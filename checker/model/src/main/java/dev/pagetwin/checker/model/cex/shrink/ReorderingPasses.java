@@ -6,9 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Shrink passes that reorder steps. Each is a {@link ShrinkPass}, and returns whether one of its candidates was
- * accepted. They bring independent steps into the order of {@link SimplicityRanking#sortKey}, and keep the steps of one
- * call together.
+ * Simplifies a failing run by reordering its steps. The aims are to bring independent steps into one standard order
+ * ({@link SimplicityRanking#sortKey}), and to keep together the steps that make up one system call.
+ *
+ * <p>Each method offers reordered runs to {@link BestRun}, which accepts a run if it is simpler and has the same
+ * failure. The methods return whether any run was accepted. An accepted run becomes the best run at once and may be
+ * shorter, so the loops keep checking {@code best.size()}.
  */
 final class ReorderingPasses {
     private final SimplicityRanking simplicity;
@@ -17,16 +20,17 @@ final class ReorderingPasses {
         this.simplicity = simplicity;
     }
 
-    /** Moves an operation ahead of one that sorts after it. Long runs only swap neighbours. */
+    /** Moves a step ahead of an earlier step that has a higher sort key. In a long run, only swaps neighbours. */
     boolean sortSteps(BestRun best) {
         boolean accepted = false;
         for (int to = 0; to < best.size(); to++) {
-            int farthest = best.isShort() ? best.size() : Math.min(best.size(), to + 2);
-            for (int from = to + 1; from < Math.min(farthest, best.size()) && !best.isOutOfBudget(); from++) {
+            // The exclusive limit for "from". In a long run, it admits only the neighbour, to + 1.
+            int fromLimit = best.isShort() ? best.size() : Math.min(best.size(), to + 2);
+            for (int from = to + 1; from < Math.min(fromLimit, best.size()) && !best.isOutOfBudget(); from++) {
                 List<Op> ops = best.ops();
-                if (RunComplexity.compareLexicographically(
-                                simplicity.sortKey(ops.get(from)), simplicity.sortKey(ops.get(to)))
-                        < 0) {
+                List<Integer> laterKey = simplicity.sortKey(ops.get(from));
+                List<Integer> earlierKey = simplicity.sortKey(ops.get(to));
+                if (RunComplexity.compareLexicographically(laterKey, earlierKey) < 0) {
                     accepted |= best.offer(moved(ops, from, to));
                 }
             }
@@ -34,7 +38,7 @@ final class ReorderingPasses {
         return accepted;
     }
 
-    /** Moves any operation to any position, which may make others redundant. */
+    /** Tries each step at each other position, which may make other steps redundant. Only for short runs. */
     static boolean moveSingleSteps(BestRun best) {
         boolean accepted = false;
         for (int from = 0; from < best.size() && best.isShort(); from++) {
@@ -48,7 +52,8 @@ final class ReorderingPasses {
     }
 
     /**
-     * Moves the adjacent steps of one call as a block. That can end an interleaving that no move of a single step ends.
+     * Moves the adjacent steps of one call as a block. This can separate two interleaved calls where moving single
+     * steps cannot.
      */
     boolean moveWholeCalls(BestRun best) {
         List<Op> ops = best.ops();
@@ -56,26 +61,29 @@ final class ReorderingPasses {
         if (calls.overlaps() == 0) {
             return false;
         }
+        // A call is identified by the index of its first step.
         List<Integer> callOfStep = calls.firstSteps();
-        int from = 0;
+        int start = 0;
         for (int end = 1; end <= ops.size(); end++) {
-            boolean blockEndsHere = end == ops.size() || !callOfStep.get(end).equals(callOfStep.get(from));
+            boolean blockEndsHere = end == ops.size() || !callOfStep.get(end).equals(callOfStep.get(start));
             if (blockEndsHere) {
-                if (end - from > 1 && moveBlockAnywhere(best, from, end)) {
+                boolean hasSeveralSteps = end - start > 1;
+                if (hasSeveralSteps && moveBlockAnywhere(best, start, end)) {
                     return true;
                 }
-                from = end;
+                start = end;
             }
         }
         return false;
     }
 
-    private static boolean moveBlockAnywhere(BestRun best, int from, int end) {
+    /** Tries the steps from {@code start} to just before {@code end} at each position, until a run is accepted. */
+    private static boolean moveBlockAnywhere(BestRun best, int start, int end) {
         List<Op> ops = best.ops();
-        for (int to = 0; to <= ops.size() - (end - from); to++) {
+        for (int to = 0; to <= ops.size() - (end - start); to++) {
             List<Op> candidate = new ArrayList<>(ops);
-            candidate.subList(from, end).clear();
-            candidate.addAll(to, ops.subList(from, end));
+            candidate.subList(start, end).clear();
+            candidate.addAll(to, ops.subList(start, end));
             if (best.offer(candidate)) {
                 return true;
             }

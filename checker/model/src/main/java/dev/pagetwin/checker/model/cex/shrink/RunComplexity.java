@@ -13,16 +13,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * How complex a run is. The components are compared in their order, and the smaller value is the simpler run. Every
- * edit that {@link BestRun#offer} accepts lowers the complexity, so shrinking terminates.
+ * Measures how hard a run is to read, so that shrinking can choose the simpler of two failing runs. The components are
+ * compared in their order, and the smaller value is the simpler run. Every edit that {@link BestRun#offer} accepts
+ * lowers the complexity, so shrinking terminates.
  *
  * @param length the number of steps
- * @param distinctIds the number of distinct processes, addresses, frames and so on. Their numbers are arbitrary, and
- *     affect only {@code sortKeys}
- * @param argumentWeight the sum of the {@link SimplicityRanking} ranks of all other arguments. A missing id adds 1. A
- *     race adds more the later it comes and the higher its address is
- * @param overlaps how much the steps of different calls interleave, or 0 while that is not counted
- * @param sortKeys the sort keys of all steps, concatenated. This makes one order of independent steps the canonical one
+ * @param distinctIds the number of distinct <em>ids</em>: arguments that name a process, address, frame and so on. It
+ *     does not matter here whether a frame is p0 or p7
+ * @param argumentWeight the sum of the ranks of the arguments that are not ids. {@link SimplicityRanking} gives rank 0
+ *     to the simplest value. An optional id that is null adds 1, and a race adds {@link #weightOfRace}
+ * @param overlaps how much the steps of different system calls interleave; always 0 if the caller does not count that
+ * @param sortKeys the {@link SimplicityRanking#sortKey sort keys} of all steps, concatenated. They break ties, in
+ *     favour of a standard order of steps and of low ids
  */
 record RunComplexity(int length, int distinctIds, long argumentWeight, int overlaps, List<Integer> sortKeys)
         implements Comparable<RunComplexity> {
@@ -54,15 +56,21 @@ record RunComplexity(int length, int distinctIds, long argumentWeight, int overl
         return new RunComplexity(ops.size(), ids.size(), weight, overlaps, sortKeys);
     }
 
-    /** The weight of what another CPU does during a step, or 0. An earlier race and a lower address are simpler. */
+    /**
+     * The weight of a step's <em>race</em>, which is what another CPU does during the step; 0 if there is none. The
+     * earlier the race and the lower its address, the lower the weight.
+     */
     private static long weightOfRace(Op op) {
         if (!(op instanceof Raced raced)) {
             return 0;
         }
         if (raced.race() instanceof LockRace race) {
+            // The number says which of the step's trylocks fails, from 1.
             return race.number();
         }
         if (raced.race() instanceof PteRace race) {
+            // The race comes before the step's nth write or nth read of the PTE, where n is race.number().
+            // The moments are ordered: write 1, read 1, write 2, read 2, and so on.
             long moment = 2L * race.number() + (race.beforeWrite() ? 0 : 1);
             return moment + race.va().index();
         }

@@ -5,9 +5,12 @@ import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.spec.Bounds;
 
 /**
- * Limits the effort of the {@link SizeShrinker}. The effort is estimated and not timed, so that every host gets the
- * same result. The unit of <em>work</em> is the comparison of one <em>entry</em> of the machine's state, such as a PTE
- * or a swap slot. Each run of a candidate is charged, and the budget is renewed when shrinking has made clear progress.
+ * Limits the effort that the {@link SizeShrinker} spends on shrinking a failing run. Each edited run that it tries is
+ * charged to the budget, and the budget is renewed when shrinking has made clear progress.
+ *
+ * <p>The effort is estimated and not timed, so that every host gets the same result. Most of it goes into comparing the
+ * states of the two models after each step. So the unit of <em>work</em> is the comparison of one <em>entry</em> of the
+ * state, such as a PTE or a swap slot.
  */
 final class ShrinkWorkBudget {
     /** The work that shrinking may do between two renewals. It takes some seconds. */
@@ -19,8 +22,11 @@ final class ShrinkWorkBudget {
     /** The additional work of comparing a page frame on a large machine. */
     private static final int FRAME_WORK = 2;
 
-    /** A step is <em>brief</em> if only quick checks follow it. Those checks look at about 1/16 of the entries. */
-    private static final int BRIEF_ONE_IN = 16;
+    /** A step is <em>brief</em> if only quick checks follow it. Those checks cost about 1/16 of a full comparison. */
+    private static final int BRIEF_STEPS_PER_COMPARISON = 16;
+
+    /** Each this many granules (tags) of a page add one unit to the work of a full comparison. */
+    private static final int GRANULES_PER_UNIT = 16;
 
     /** The implementation under test. */
     private final Design design;
@@ -47,16 +53,16 @@ final class ShrinkWorkBudget {
      * Deducts the estimated work of one run from the budget. Of its steps, {@code briefSteps} get only quick checks.
      */
     void charge(Bounds bounds, int steps, int briefSteps) {
-        // The work of one full comparison. The granules of a page add a small share to the entries.
-        long comparisonWork = ModelSize.stateEntries(bounds) + bounds.granules() / BRIEF_ONE_IN;
+        // The work of one full comparison.
+        long comparisonWork = ModelSize.stateEntries(bounds) + bounds.granules() / GRANULES_PER_UNIT;
         if (ModelSize.isLarge(bounds)) {
-            // Frames cost several times as much as empty PTEs and slots, the more so in large folios.
+            // A frame costs several times as much as an empty PTE or slot, and more still as the folio order grows.
             comparisonWork += (long) bounds.pages() * (FRAME_WORK + bounds.order());
         }
-        long briefWork = briefSteps * comparisonWork / BRIEF_ONE_IN;
+        long briefWork = briefSteps * comparisonWork / BRIEF_STEPS_PER_COMPARISON;
         long thoroughWork = (steps - briefSteps) * comparisonWork;
         long work = (long) steps * STEP_WORK + briefWork + thoroughWork;
-        // stepCost() is the factor by which the design is slower than usual, for example because it is written in C.
+        // stepCost() says how many times slower than usual the implementation is, for example if it is written in C.
         // The factor is applied only on a large machine or with many granules.
         boolean countsDesignSpeed = ModelSize.isLarge(bounds) || bounds.granules() > SizeShrinker.TINY_GRANULES;
         workLeft -= countsDesignSpeed ? work * design.stepCost() : work;

@@ -23,15 +23,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Defines which argument values and which steps count as simpler, for shrinking. The <em>rank</em> of a value is its
- * position among the argument's values, and rank 0 is the simplest.
+ * position among the argument's values, and rank 0 is the simplest. An <em>id</em> is a value that names an object,
+ * such as a process or a page frame.
  */
 final class SimplicityRanking {
-    /** Arguments ranked in reverse: counterexamples read best on tagged, writable memory. */
+    /** For these arguments the last value is the simplest, since examples read best on tagged, writable memory. */
     private static final Set<String> RANKED_IN_REVERSE = Set.of("mte", "prot");
 
     /**
-     * Calls that continue in later steps. They sort after all other operations, so that a call stays next to its later
-     * steps.
+     * The first steps of calls that take several steps. They sort after all other operations, so that no other step of
+     * the process is sorted between such a first step and the rest of its call.
      */
     private static final Set<Class<? extends Op>> MULTI_STEP_CALLS =
             Set.of(Munmap.class, Mprotect.class, Madvise.class, Fork.class, Exit.class, Swapoff.class);
@@ -43,46 +44,48 @@ final class SimplicityRanking {
         this.bounds = bounds;
     }
 
-    /** All values, simplest first. */
+    /** All values that the argument can have on this machine, simplest first. */
     List<@Nullable Object> valuesSimplestFirst(OpKind.Arg arg) {
-        return valuesByArgument.computeIfAbsent(arg, a -> {
-            List<@Nullable Object> domain = new ArrayList<>(a.domain(bounds));
-            if (a.name().equals("tagalloc")) {
-                addFailNth(domain);
+        return valuesByArgument.computeIfAbsent(arg, key -> {
+            List<@Nullable Object> values = new ArrayList<>(key.domain(bounds));
+            // The argument "tagalloc" says which of a step's allocations for saved tags fail.
+            if (key.name().equals("tagalloc")) {
+                addFailNth(values);
             }
-            if (RANKED_IN_REVERSE.contains(a.name())) {
-                Collections.reverse(domain);
+            if (RANKED_IN_REVERSE.contains(key.name())) {
+                Collections.reverse(values);
             }
-            return domain;
+            return values;
         });
     }
 
     /** Adds the values that make the nth allocation fail, alone or with all later allocations. A lower n is simpler. */
-    private static void addFailNth(List<@Nullable Object> domain) {
-        domain.add(Op.Alloc.failsAt(1));
+    private static void addFailNth(List<@Nullable Object> values) {
+        // The list already has failsFrom(1), which makes every allocation fail.
+        values.add(Op.Alloc.failsAt(1));
         for (int nth = 2; nth <= Op.Alloc.MAX_NTH; nth++) {
-            domain.add(Op.Alloc.failsFrom(nth));
-            domain.add(Op.Alloc.failsAt(nth));
+            values.add(Op.Alloc.failsFrom(nth));
+            values.add(Op.Alloc.failsAt(nth));
         }
     }
 
     /** The rank of an operation's argument. */
     int rank(OpKind.Arg arg, Op op) {
         Object value = arg.of(op);
-        List<@Nullable Object> simplest = valuesSimplestFirst(arg);
+        List<@Nullable Object> valuesByRank = valuesSimplestFirst(arg);
         // A shortcut: the rank of an id is its index.
-        if (value instanceof Id id && id.index() < simplest.size()) {
+        if (value instanceof Id id && id.index() < valuesByRank.size()) {
             return id.index();
         }
-        for (int rank = 0; rank < simplest.size(); rank++) {
-            if (Objects.equals(simplest.get(rank), value)) {
+        for (int rank = 0; rank < valuesByRank.size(); rank++) {
+            if (Objects.equals(valuesByRank.get(rank), value)) {
                 return rank;
             }
         }
         throw new IllegalArgumentException(op + " is not within the bounds");
     }
 
-    /** Whether the argument is an id; all ids are equally simple. */
+    /** Whether the argument's values are ids. Their ranks only order the steps, and do not make a run more complex. */
     static boolean isId(OpKind.Arg arg) {
         return Id.class.isAssignableFrom(arg.type());
     }
@@ -92,7 +95,10 @@ final class SimplicityRanking {
         return StepGroups.groupByCall(bounds, ops);
     }
 
-    /** The sort key: mm, operation, arguments. Operations without an mm sort last, so user space acts first. */
+    /**
+     * The key by which independent steps are sorted: the process, the kind of operation, and the rank of each argument.
+     * A step without a process sorts last, so that the programs act before the kernel's background work.
+     */
     List<Integer> sortKey(Op op) {
         OpKind kind = Ops.kindOf(op);
         List<Integer> key = new ArrayList<>();

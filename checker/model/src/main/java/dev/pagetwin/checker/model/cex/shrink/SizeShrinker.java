@@ -13,16 +13,17 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The first stage of shrinking, for a failing run that is long or has a large machine. The {@link Minimiser}, which
- * edits single steps, is too slow for such runs. The shrunk run also shows how large a machine the bug needs. The
- * <em>machine</em> is the simulated computer, and its <em>bounds</em> are its sizes. A step has a <em>race</em> if
- * another CPU acts during that step.
+ * The first stage of shrinking, for a failing run that is long or needs a large simulated machine. The second stage,
+ * the {@link Minimiser}, edits single steps and is too slow for such runs. The shrunk run also shows how large a
+ * machine the bug needs.
  *
- * <p>{@link #shrink} first tries to remove the races, and then repeats two things until neither helps:
+ * <p>{@link #shrink} first tries to remove the <em>races</em>, which are actions of another CPU in the middle of a
+ * step. Then it repeats two things until neither helps:
  *
  * <ol>
  *   <li>{@link StepGroupRemover} drops whole groups of steps, such as all steps on one address.
- *   <li>{@link MachineShrinker} renumbers processes, addresses, frames and slots, and lowers each bound of the machine.
+ *   <li>{@link MachineShrinker} renumbers processes, addresses, frames and slots, and lowers the machine's sizes (its
+ *       <em>bounds</em>).
  * </ol>
  *
  * <p>{@link BestSizedRun} keeps an edited run only if it still has the same failure, and {@link ShrinkWorkBudget}
@@ -41,7 +42,7 @@ public final class SizeShrinker {
      */
     private static final int TINY_ENTRIES = 32;
 
-    /** A granule is the part of a page that has one tag. */
+    /** The limit on tags per page (granules) for a machine that needs no shrinking. */
     static final int TINY_GRANULES = 4;
 
     /** The implementation under test. */
@@ -52,8 +53,11 @@ public final class SizeShrinker {
 
     private final FailureIdentity wantedFailure;
     private final Predicate<Op> allowed;
+    /** Signals that shrinking has been cancelled. */
     private final Stop stop;
+
     private final ShrinkWorkBudget budget;
+    /** The smallest failing run so far. Its {@code offer} adopts an edited run, if that has the same failure. */
     private final BestSizedRun best;
 
     /** @param allowed the operations that the result may use */
@@ -79,15 +83,15 @@ public final class SizeShrinker {
     }
 
     /**
-     * Returns the smallest run that was found, which has the same failure at its last step. Most steps of a candidate
-     * get only quick checks, so a replay with every check may find the failure at an earlier step.
+     * Returns the smallest run that was found, which has the same failure at its last step. To save time, most steps
+     * get only quick checks here. So a replay with every check may find the failure at an earlier step.
      */
     public SizedRun shrink() {
         best.offer(best.run().withOnlyTheLastRace());
         List<Op> withoutRaces = best.ops().stream().map(Raced::without).toList();
         best.offer(new SizedRun(best.bounds(), withoutRaces));
-        // A synchronous swap device makes a run simpler. Try it only for a large machine, whose device was drawn at
-        // random. A small machine has a name, such as "tiny-swap", and must keep the device that goes with the name.
+        // A synchronous swap device makes a run simpler. But a small machine is a named configuration, such as
+        // "tiny-swap", and must keep its device. The device of a large machine was drawn at random, and may change.
         if (ModelSize.isLarge(best.bounds())) {
             best.offer(best.run().onSynchronousDevice());
         }
@@ -107,8 +111,8 @@ public final class SizeShrinker {
             // they run only if nothing else has helped in this pass.
             stepRemover.tryCoarseEdits();
             if (isFirstPass) {
-                // On a huge machine, the edits above may have spent the budget on a few trials. Renew it, so that the
-                // machine can shrink and make all later trials cheap.
+                // On a huge machine, a few runs can spend the whole budget. Renew it, so that the machine still gets
+                // shrunk, which makes all later runs cheap.
                 budget.renew();
                 isFirstPass = false;
             }
@@ -132,13 +136,16 @@ public final class SizeShrinker {
         } else {
             budget.renew();
         }
+        // The function with which the minimiser runs a list of steps.
         Trial trial = ops -> {
             budget.charge(bounds, ops.size(), /* briefSteps= */ 0);
             Run run =
                     Run.of(bounds, design, compare, ops.stream().filter(allowed).toList());
-            // The minimiser must not drift to another failure. So such a run is returned without its failure (its
-            // "divergence" from the specification), as if it had passed.
-            return best.hasWantedFailure(bounds, run) ? run : new Run(run.ops(), run.results(), /* divergence= */ null);
+            if (best.hasWantedFailure(bounds, run)) {
+                return run;
+            }
+            // Hide any other failure, so that the minimiser does not follow it. A run without a divergence has passed.
+            return new Run(run.ops(), run.results(), /* divergence= */ null);
         };
         try {
             return Minimiser.minimise(

@@ -23,18 +23,18 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of a run together with the size of its machine. The methods are the edits with which {@link SizeShrinker}
- * moves a run to a smaller machine. An edit only proposes a run: the caller checks whether it still fails.
+ * The steps of a run together with its <em>bounds</em>, the sizes of its simulated machine. The methods are the edits
+ * with which {@link SizeShrinker} moves a failing run to a smaller machine. An edit only proposes a run: the caller
+ * checks whether it still fails.
  *
  * <p>An <em>id</em> is an argument that names an object, such as a process, address, frame or slot. The <em>domain</em>
  * of an argument is the list of its legal values on a machine, with null last if the argument may be null.
  *
  * <p>Each step is an {@link Op}. {@code StepEdits.mapArguments(op, f)} returns a copy of a step in which each
- * argument's value is replaced by {@code f(argument, old value)}. A step has a <em>race</em> if another CPU acts during
- * that step.
+ * argument's value is replaced by {@code f(argument, old value)}.
  */
 public record SizedRun(Bounds bounds, List<Op> ops) {
-    /** Returns the run with all races removed, except for the race of the last step. */
+    /** Removes the <em>races</em> (actions of another CPU in the middle of a step) from all steps but the last. */
     SizedRun withOnlyTheLastRace() {
         List<Op> withoutRaces = ops.stream().map(Raced::without).toList();
         int last = ops.size() - 1;
@@ -95,10 +95,10 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
     }
 
     /**
-     * A machine may have a <em>region</em> of frames that store the tags of other pages. That region starts at another
-     * frame on a machine of another size. If the value is a frame of the region, this returns the frame at the same
-     * place in the new machine's region. Any other value is returned as it is, and so is every value unless both
-     * machines have exactly one region.
+     * Adjusts a frame number for a machine whose tag storage starts elsewhere. <em>Tag storage</em> is a range of
+     * frames that hold the tags of other pages, and each of {@code bounds.regions()} has such a range. A frame of tag
+     * storage keeps its distance from the start of the range. Any other value is returned as it is. Nothing is adjusted
+     * unless both machines have exactly one region.
      */
     private @Nullable Object movedWithTagStorage(@Nullable Object value, Bounds other) {
         if (bounds.regions().size() != 1 || other.regions().size() != 1) {
@@ -115,7 +115,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
     /** Shortens the step's range, if it has one, so that it ends within the address space and the file. */
     private static Op withLengthInRange(Op op, Bounds bounds) {
         // The room is the number of pages from the step's address to the end of the address space, or from its offset
-        // to the end of the file, whichever is less. arg.of(op) is the argument's value.
+        // to the end of the shmem file, whichever is less. vas() and offsets() are the sizes of those two, in pages.
         int room = bounds.vas();
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             if (arg.of(op) instanceof Va va) {
@@ -152,8 +152,8 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
     }
 
     /**
-     * The run with contpte blocks and folios of half the size. Addresses, frames and slots keep their distance to the
-     * nearer end of their block.
+     * The run with contpte blocks and folios of half the size. {@link #halvedIndex} shows where addresses, frames and
+     * slots move.
      */
     SizedRun withHalvedBlocks() {
         int order = Math.max(1, bounds.order() - 1);
@@ -186,9 +186,9 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
     }
 
     /**
-     * Maps an address, frame or slot to its place once blocks are half as long. Places near either end of a block keep
-     * their distance to that end, and the others meet in the middle. For a block of 8, the offsets 0 to 7 become 0, 1,
-     * 2, 2, 2, 2, 2, 3.
+     * Maps an address, frame or slot to its index once blocks are half as long. An index near either end of its block
+     * keeps its distance to that end. The other indices all move to the middle of the new block. For a block of 8, the
+     * offsets 0 to 7 become 0, 1, 2, 2, 2, 2, 2, 3.
      */
     private int halvedIndex(int index) {
         int oldSize = bounds.cont();
@@ -202,8 +202,9 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
     }
 
     /**
-     * Renumbers the ids of one type so that no gaps remain. They move in aligned groups, which keeps folios whole: with
-     * groups of 2, the addresses 4, 5 and 11 become 0, 1 and 3.
+     * Renumbers the ids of one type so that no unused group lies between them. A <em>group</em> is an aligned range of
+     * {@code groupSize} ids. Groups move as a whole, which keeps folios together: with groups of 2, the addresses 4, 5
+     * and 11 become 0, 1 and 3.
      */
     SizedRun withIdsCompacted(Class<? extends Id> type, int groupSize) {
         int[] usedGroups = indices(type)

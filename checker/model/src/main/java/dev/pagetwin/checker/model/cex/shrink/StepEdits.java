@@ -15,23 +15,27 @@ import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Edits of steps and of lists of steps, for the shrink passes. Each returns a copy. An <em>id</em> is an argument that
- * names an object: a process, address, frame, slot, file offset or swap device.
+ * Helpers with which shrinking edits a step (an {@link Op}) or a list of steps. They never modify their input. An
+ * <em>id</em> is an argument that names an object: a process, address, frame, slot, file offset or swap device.
+ *
+ * <p>A {@link Raced} step wraps a plain step, {@code alone()}, and adds a <em>race</em>: something that another CPU
+ * does in the middle of the step. If the race is an access to a PTE, its process and address count as arguments too.
  */
 final class StepEdits {
     private StepEdits() {}
 
-    /** Applies a function to every argument of an operation. */
+    /** Returns the step with the value of each argument replaced by {@code change(argument, old value)}. */
     static Op mapArguments(Op op, BiFunction<OpKind.Arg, @Nullable Object, @Nullable Object> change) {
         if (op instanceof Raced raced) {
             if (!(raced.race() instanceof PteRace race)) {
                 return new Raced(mapArguments(raced.alone(), change), raced.race());
             }
-            // A race has no argument list. Its process and address are mapped as those of a stand-in Load.
-            Load place = (Load) mapArguments(new Load(race.mm(), race.va()), change);
+            // "change" needs an OpKind.Arg, and a race has none. So put the race's process and address into a
+            // temporary Load step, which has just these two arguments, and map that step.
+            Load mapped = (Load) mapArguments(new Load(race.mm(), race.va()), change);
             return new Raced(
                     mapArguments(raced.alone(), change),
-                    new PteRace(race.access(), place.mm(), place.va(), race.beforeWrite(), race.number()));
+                    new PteRace(race.access(), mapped.mm(), mapped.va(), race.beforeWrite(), race.number()));
         }
         OpKind kind = Ops.kindOf(op);
         List<@Nullable Object> values = new ArrayList<>();
@@ -45,15 +49,15 @@ final class StepEdits {
         return isUnchanged ? op : kind.make(values);
     }
 
-    /** The operation with one value replaced. */
+    /** The step with the value of one argument replaced. */
     static Op with(Op op, OpKind.Arg target, @Nullable Object value) {
         return mapArguments(op, (arg, old) -> arg == target ? value : old);
     }
 
-    /** The list with one operation replaced. */
-    static List<Op> with(List<Op> ops, int place, Op op) {
+    /** The list with the step at this index replaced. */
+    static List<Op> with(List<Op> ops, int index, Op op) {
         List<Op> copy = new ArrayList<>(ops);
-        copy.set(place, op);
+        copy.set(index, op);
         return copy;
     }
 
@@ -85,9 +89,9 @@ final class StepEdits {
                     ids.add(id);
                 }
             }
-            PteRace access = Raced.accessDuring(op);
-            if (access != null) {
-                ids.addAll(List.of(access.mm(), access.va()));
+            PteRace race = Raced.accessDuring(op);
+            if (race != null) {
+                ids.addAll(List.of(race.mm(), race.va()));
             }
         }
         return List.copyOf(ids);

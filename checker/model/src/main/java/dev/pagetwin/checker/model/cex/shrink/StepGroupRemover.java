@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Shortens a long failing run for the {@link SizeShrinker}, by removing many steps in each trial. The steps are divided
- * into <em>groups</em> that belong together, such as all steps on one address: see {@link StepGroupings}. A
- * <em>chunk</em> is a range of consecutive groups. A step has a <em>race</em> if another CPU acts during that step.
+ * Shortens a long failing run for the {@link SizeShrinker}, by trying to remove many steps at once. The steps are
+ * divided into numbered <em>groups</em> that belong together, such as all steps on one address: see {@link
+ * StepGroupings}. A <em>chunk</em> is a range of consecutive groups.
  */
 final class StepGroupRemover {
-    // How finely dropGroups may divide the groups. Finer chunks take more trials.
+    // The most chunks into which dropGroups may divide the groups. More chunks take more runs to try.
     private static final int FEW_CHUNKS = 8;
     private static final int MORE_CHUNKS = 16;
     private static final int DOWN_TO_SINGLE_GROUPS = Integer.MAX_VALUE;
@@ -20,7 +20,9 @@ final class StepGroupRemover {
     /** {@link #dropRaces} divides the run into at most this many parts. */
     private static final int MAX_PARTS_FOR_RACES = 8;
 
+    /** The shortest failing run so far. {@code offer} adopts a run with the same failure, and returns true. */
     private final BestSizedRun best;
+
     private final ShrinkWorkBudget budget;
 
     StepGroupRemover(BestSizedRun best, ShrinkWorkBudget budget) {
@@ -28,9 +30,9 @@ final class StepGroupRemover {
         this.budget = budget;
     }
 
-    /** Tries the edits that remove much at once: large chunks of steps, many races, or all large folios. */
+    /** Tries the edits that remove much at once. */
     void tryCoarseEdits() {
-        // A round of a stress run lasts until all pages are free again.
+        // A group ends whenever all pages are free again.
         dropGroups(StepGroupings::byRound, MORE_CHUNKS);
         // The steps on all addresses that get the same tags form one group.
         dropGroups(StepGroupings::byTags, FEW_CHUNKS);
@@ -48,7 +50,7 @@ final class StepGroupRemover {
         }
     }
 
-    /** Tries to drop as little as one address, page, call or step. That takes many trials. */
+    /** Tries to drop as little as one address, page, call or step. That takes many runs. */
     void dropSingleGroups() {
         dropGroups(StepGroupings::byAddress, DOWN_TO_SINGLE_GROUPS);
         dropGroups(StepGroupings::byPage, DOWN_TO_SINGLE_GROUPS);
@@ -57,8 +59,8 @@ final class StepGroupRemover {
     }
 
     /**
-     * Divides the steps into numbered groups, and tries to remove <em>chunks</em> of consecutive groups: each half of
-     * the groups, then each quarter, and so on. The chunks of each size are tried from the last to the first.
+     * Tries to remove chunks: each half of the groups, then each quarter, and so on. The chunks of each size are tried
+     * from the last to the first.
      *
      * @param grouping gives the group of each step of a run
      * @param maxChunks stops the halving once the groups would be divided into more chunks than this
@@ -71,11 +73,12 @@ final class StepGroupRemover {
             int end = groups;
             while (end > 0 && budget.hasWorkLeft()) {
                 int start = end - groupsPerChunk;
-                if (best.offer(withoutGroups(groupOfStep, start, end))) {
+                boolean isRemoved = best.offer(withoutGroups(groupOfStep, start, end));
+                if (isRemoved) {
                     groupOfStep = grouping.apply(best.run());
                     groups = StepGroupings.countGroups(groupOfStep);
                 }
-                // Go on below this chunk. After a removal there may be fewer groups than "start".
+                // The next chunk ends where this chunk starts, unless a removal has left fewer groups than that.
                 end = Math.min(start, groups);
             }
             groupsPerChunk /= 2;
@@ -93,7 +96,10 @@ final class StepGroupRemover {
         return new SizedRun(best.bounds(), rest);
     }
 
-    /** Takes the races out of each half of the run, then of each quarter, and of each eighth. */
+    /**
+     * Tries to take the <em>races</em> out of each half of the run, then of each quarter, and of each eighth. A race is
+     * an action of another CPU in the middle of a step; the step itself stays.
+     */
     private void dropRaces() {
         for (int parts = 2; parts <= MAX_PARTS_FOR_RACES; parts *= 2) {
             for (int part = 0; part < parts; part++) {

@@ -28,8 +28,10 @@ import org.eclipse.collections.api.bag.Bag;
 import org.eclipse.collections.api.factory.Bags;
 
 /**
- * Ways to divide the steps of a run into groups that belong together, so that {@link SizeShrinker} can drop many steps
- * in one trial. Each method returns an array with the group of each step. Groups are numbered from 0.
+ * Ways to divide the steps of a failing run into groups that belong together, so that {@link SizeShrinker} can try to
+ * drop many steps at once. Each method returns an array with the group of each step. Groups are numbered from 0.
+ *
+ * <p>{@code Raced.without(op)} unwraps a step during which another CPU acts, so that its type can be tested.
  */
 final class StepGroupings {
     private StepGroupings() {}
@@ -59,7 +61,7 @@ final class StepGroupings {
                     group = groups.computeIfAbsent(va, key -> 1 + groups.size());
                 }
             }
-            // Every page needs the VMA and the process.
+            // The steps on all addresses depend on these steps, so they belong to no single address.
             if (op instanceof Mmap || op instanceof Shmem.Mmap || op instanceof Fork) {
                 group = 0;
             }
@@ -69,29 +71,34 @@ final class StepGroupings {
     }
 
     /**
-     * Like {@link #byAddress}, but each fault that allocates a page begins a new group for its address. A long run has
-     * many pages at one address, one after the other.
+     * Like {@link #byAddress}, but each fault that allocates a page begins a new group for its address. In a long run,
+     * one address holds many pages, one after the other.
      */
     static int[] byPage(SizedRun run) {
         int[] addressOfStep = byAddress(run);
-        int[] pageAtAddress = new int[countGroups(addressOfStep)];
+        // The group that each address has at present, or 0 before its first step.
+        int[] groupOfAddress = new int[countGroups(addressOfStep)];
         int[] groupOfStep = new int[addressOfStep.length];
-        int pages = 0;
+        int lastGroup = 0;
         for (int i = 0; i < groupOfStep.length; i++) {
             Op op = Raced.without(run.ops().get(i));
+            int address = addressOfStep[i];
             boolean allocates = op instanceof Fault || op instanceof Large.Fault || op instanceof Shmem.Add;
-            // Address group 0 is the setup, which stays group 0. A page number of 0 means "no page yet".
-            if (addressOfStep[i] > 0 && (allocates || pageAtAddress[addressOfStep[i]] == 0)) {
-                pageAtAddress[addressOfStep[i]] = ++pages;
+            boolean isFirstStepOfAddress = groupOfAddress[address] == 0;
+            // The steps that create VMAs and processes stay in group 0.
+            boolean isSetup = address == 0;
+            if (!isSetup && (allocates || isFirstStepOfAddress)) {
+                lastGroup++;
+                groupOfAddress[address] = lastGroup;
             }
-            groupOfStep[i] = pageAtAddress[addressOfStep[i]];
+            groupOfStep[i] = groupOfAddress[address];
         }
         return groupOfStep;
     }
 
     /**
-     * One group for each round of a stress run, or case of an exhaustive run. A round or case ends when all pages are
-     * freed.
+     * Ends a group whenever all pages and swap slots have become free. Some long runs consist of rounds that each end
+     * in this way.
      */
     static int[] byRound(SizedRun run) {
         return groupUntil(run, (before, after) -> holdsPages(before) && !holdsPages(after));
@@ -111,8 +118,8 @@ final class StepGroupings {
     }
 
     /**
-     * Divides the run into consecutive stretches. A step ends a stretch if the states before and after it satisfy the
-     * test.
+     * Divides the run into groups of consecutive steps. A step is the last of its group if {@code ends} holds for the
+     * states before and after that step.
      */
     private static int[] groupUntil(SizedRun run, BiPredicate<Machine, Machine> ends) {
         int[] groupOfStep = new int[run.ops().size()];
@@ -130,8 +137,13 @@ final class StepGroupings {
     }
 
     /**
-     * Puts addresses that get the same tags into one group. Addresses without tags come first, and then the groups from
-     * the largest to the smallest. All addresses whose tags are unique share the last group.
+     * Puts the steps of all addresses that get the same tags into one group. The groups are in this order:
+     *
+     * <ol>
+     *   <li>the addresses that get no tags;
+     *   <li>a group for each pattern of tags that several addresses share, the commonest first;
+     *   <li>one last group for all the remaining addresses.
+     * </ol>
      */
     static int[] byTags(SizedRun run) {
         int[] addressOfStep = byAddress(run);
@@ -146,7 +158,10 @@ final class StepGroupings {
         return groupOfStep;
     }
 
-    /** The steps that store tags at one address. Their address is set to 0, so that two patterns can be compared. */
+    /**
+     * The steps that store tags at one address. In these steps the address is replaced by 0, so that two addresses that
+     * get the same tags have equal patterns.
+     */
     private record TagPattern(List<Op> stores) {
         boolean isEmpty() {
             return stores.isEmpty();
