@@ -23,23 +23,22 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The last stage of pagetwin's self-test in {@code check}. A <em>core</em> is a small, abstract model of one subsystem:
- * swap, contpte or tag storage. The stage runs two kinds of exhaustive search:
+ * Searches the cores exhaustively, as the last stage of pagetwin's self-test in {@code check}. A <em>core</em> is a
+ * small, abstract model of one subsystem: swap, contpte or tag storage. There are two kinds of search:
  *
  * <ol>
- *   <li>It visits every state of each core, and checks the core's invariants.
- *   <li>It <em>ties</em> each core to the running code: in a few presets (small machine configurations), every
- *       transition of the real model must be explained by steps of the core. A {@link TieModel} is that check for one
- *       preset.
+ *   <li>The first kind visits every state of a core, and checks the core's invariants.
+ *   <li>The second kind, a <em>tie</em> ({@link TieModel}), checks that a core describes the full model. It visits
+ *       every state of the full model in one preset (a small machine configuration). For each transition from one state
+ *       to the next, the core must have steps with the same effect.
  * </ol>
  */
 public final class CoreCheck {
-    /** Small presets that together take every step of the swap core. The JUnit tests search further presets. */
+    /** The presets for the ties of the swap core. Together they use every kind of step that this core has. */
     public static final List<String> SWAP_PRESETS =
             List.of("swap+zap", "swap+mremap+swapoff", "swap+mprotect+swapoff", "swap+fork+zap");
 
-    // The contpte core and the tag storage core are each checked in one tiny preset, which does not take all their
-    // steps.
+    // The other two cores are each tied in one tiny preset, which uses only some of the core's kinds of step.
     private static final String CONTPTE_PRESET = "contpte+zap";
     private static final String STORAGE_PRESET = "tiny-storage-alloc";
 
@@ -59,11 +58,11 @@ public final class CoreCheck {
     static CoreReport run(int threads, RunContext context) {
         List<SizedCore> cores = CoreSizes.all();
         List<TieModel> ties = tieModels();
-        int parts = cores.size() + ties.size();
+        int totalSearches = cores.size() + ties.size();
         List<CoreSearch> searches = new ArrayList<>();
         long states = 0;
         for (SizedCore core : cores) {
-            context.progress().at("searching " + core.core(), searches.size(), parts);
+            context.progress().at("searching " + core.core(), searches.size(), totalSearches);
             CoreExplorer.Outcome outcome = CoreExplorer.explore(core, context.stop());
             searches.add(describeSearch(core, outcome));
             if (!outcome.exhausted()) {
@@ -75,7 +74,7 @@ public final class CoreCheck {
         Options options = Options.defaults().withWorkers(threads).withStop(context.stop());
         long transitions = 0;
         for (TieModel model : ties) {
-            context.progress().at("tying a core to " + model.name(), searches.size(), parts);
+            context.progress().at("tying a core to " + model.name(), searches.size(), totalSearches);
             SearchResult result = new Search(model, options).run();
             searches.add(describeSearch(model, result));
             if (result.status() != SearchResult.Status.EXHAUSTED) {
@@ -92,20 +91,20 @@ public final class CoreCheck {
 
     /** Describes the search of a core. */
     public static CoreSearch describeSearch(SizedCore core, CoreExplorer.Outcome outcome) {
-        String broken = outcome.broken();
-        if (broken != null) {
+        String brokenInvariant = outcome.broken();
+        if (brokenInvariant != null) {
             return failedSearch(
                     core.name(),
-                    "breaks " + broken,
+                    "breaks " + brokenInvariant,
                     outcome.trace().stream().map(CoreStep::toString).toList());
         }
         String message = outcome.exhausted()
                 ? Phrases.count(outcome.states(), "state")
                 : core.name() + " was not exhausted: interrupted";
-        return new CoreSearch(core.name(), message, List.of(), outcome.exhausted());
+        return new CoreSearch(core.name(), message, /* trace= */ List.of(), outcome.exhausted());
     }
 
-    /** Describes the result of a search that ties a core to the running code. */
+    /** Describes the search of a tie. */
     public static CoreSearch describeSearch(TieModel model, SearchResult result) {
         SearchResult.Violation violation = result.violation();
         if (violation == null) {
@@ -114,7 +113,7 @@ public final class CoreCheck {
             String message = reason == null
                     ? Phrases.count(result.distinct(), "state")
                     : model.name() + " was not exhausted: " + reason;
-            return new CoreSearch(model.name(), message, List.of(), /* exhausted= */ reason == null);
+            return new CoreSearch(model.name(), message, /* trace= */ List.of(), /* exhausted= */ reason == null);
         }
         return failedSearch(
                 model.name(),

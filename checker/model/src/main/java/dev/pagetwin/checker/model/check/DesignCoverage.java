@@ -10,8 +10,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Words the notes and results that tell a user which parts of a design a check has not tested. A <em>gap</em> is such a
- * part that is needed for a PASS, so it makes the verdict INCONCLUSIVE. All kinds of check share these texts.
+ * Builds the notes and results that tell a user which parts of a design a check has not tested. A <em>gap</em> is an
+ * untested part that is too important to ignore: it turns the verdict from PASS into INCONCLUSIVE.
  */
 public final class DesignCoverage {
     /** The name of the result that lists gaps. */
@@ -19,12 +19,12 @@ public final class DesignCoverage {
 
     private DesignCoverage() {}
 
-    /** The design's notes, unless a failure has cut the check short. */
+    /** The design's own sentences on what was checked in it. Empty if a failure has ended the check early. */
     public static List<String> notes(Design design, boolean failed) {
         return failed ? List.of() : design.notes();
     }
 
-    /** A short note for each broken hardware rule that does not justify a failure. */
+    /** A short note for each of these advisory hardware rules. Breaking such a rule is no failure, but needs review. */
     static List<String> reviewNotes(List<String> rules) {
         return rules.stream()
                 .map(rule -> rule + " is broken, which needs review")
@@ -41,7 +41,7 @@ public final class DesignCoverage {
         return reasons.isEmpty() ? List.of() : List.of(ScopeSummary.skippedRuns(String.join("; ", reasons)));
     }
 
-    /** A result for what the design needs for a PASS and did not get; none if nothing is missing. */
+    /** One INCONCLUSIVE result that lists the design's gaps, or an empty list if the design has no gaps. */
     public static List<TestResult> gapResults(Design design) {
         List<String> untested = design.untestedParts();
         if (untested.isEmpty()) {
@@ -50,7 +50,10 @@ public final class DesignCoverage {
         return withAdviceOnGaps(List.of(ModelVerdicts.judge(new Gaps(RESULT_NAME, untested))), design);
     }
 
-    /** The design's gaps after a search of all presets that has found no failure. */
+    /**
+     * The design's gaps after a search of all presets (machine configurations) has found no failure. A bug that is
+     * known from inspecting the design's class counts as a gap, because the search should have found it.
+     */
     public static List<String> untestedByFullSearch(Design design) {
         List<String> untested = new ArrayList<>(design.untestedParts());
         design.knownBugs().forEach(bug -> untested.add("no run has reproduced " + bug));

@@ -22,13 +22,16 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the commands {@code check}, {@code replay} and {@code shrink} on a design that lives in this process, in
- * lockstep with the specification. That is a Java design, or C compiled to WebAssembly.
+ * Runs the commands {@code check}, {@code replay} and {@code shrink} on a design that runs inside this JVM, side by
+ * side with the specification. Such a design is written in Java, or in C that is compiled to WebAssembly.
  *
- * @param design the design under test, or null for pagetwin's self-test. Then check uses the reference implementation,
- *     and replay and shrink use the design or seeded (deliberately planted) bug that each file names
- * @param compare how check and replay judge the design
- * @param exhaustive the search with which shrink proves that no shorter counterexample exists, or null
+ * @param design the design under test, or null for pagetwin's self-test. In the self-test, {@code check} uses the
+ *     reference implementation. {@code replay} and {@code shrink} use the design or the seeded (deliberately planted)
+ *     bug that each file names
+ * @param compare what {@code check} and {@code replay} compare after each step
+ * @param settings the options of {@code check}
+ * @param exhaustive runs the search of {@code shrink --exhaustive}, which proves that no shorter counterexample exists.
+ *     Null without that option
  */
 public record DesignTarget(
         @Nullable Design design,
@@ -59,9 +62,12 @@ public record DesignTarget(
         if (failingDesign == null) {
             throw new BadInput(cexFile.name() + ": " + unknownDesignMessage(cex));
         }
-        // This throws BadInput if the machine is too large for an exhaustive search.
-        CexFiles.rejectIfProblem(cexFile, exhaustive != null ? ReplayCost.tooManyOperations(cex) : null);
+        if (exhaustive != null) {
+            // This throws BadInput if the machine is too large for an exhaustive search.
+            CexFiles.rejectIfProblem(cexFile, ReplayCost.tooManyOperations(cex));
+        }
         ShrinkResults results = new ShrinkResults(file, cexFile, context);
+        // Run the steps again. A divergence describes a failure, and is null if all steps pass.
         Divergence found =
                 Run.of(cex.bounds(), failingDesign, cex.compare(), cex.ops()).divergence();
         Divergence recorded = cex.divergence();
@@ -94,8 +100,8 @@ public record DesignTarget(
      * @throws BadInput if a design is given for a seeded bug's counterexample
      */
     public static @Nullable Design designToRun(Counterexample cex, @Nullable Design given) {
-        String id = cex.bug();
-        if (id == null) {
+        String bugId = cex.bug();
+        if (bugId == null) {
             if (given == null) {
                 return DesignField.resolve(cex.design());
             }
@@ -103,10 +109,10 @@ public record DesignTarget(
             return given;
         }
         if (given != null) {
-            throw new BadInput(cex.id() + ": is a counterexample of the seeded bug " + id
+            throw new BadInput(cex.id() + ": is a counterexample of the seeded bug " + bugId
                     + ", not of your design; pagetwin replay runs its steps against your code");
         }
-        SeededBug bug = SeededBugs.named(id);
+        SeededBug bug = SeededBugs.named(bugId);
         return bug == null ? null : bug.design();
     }
 

@@ -29,13 +29,22 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Turns the two exceptions that end a check early into an ordinary FAIL with a counterexample file: a
- * {@link ReferenceBug}, which is a bug of pagetwin's reference implementation, and an {@link UnshrunkFailure}, whose
- * steps cannot be run again.
+ * Turns an exception that ends a check early into an ordinary FAIL with a counterexample file. There are two such
+ * exceptions:
+ *
+ * <ul>
+ *   <li>{@link ReferenceBug}: the bug is in pagetwin's own implementation, the reference. Its steps are shrunk as
+ *       usual.
+ *   <li>{@link UnshrunkFailure}: the failing steps cannot be run again, for example because they loop forever. They are
+ *       written as they are.
+ * </ul>
  */
 public final class EarlyFailures {
-    /** The name that the file gives in place of a preset, since the failure has only its bounds. */
-    private static final String PRESET = "machine";
+    /**
+     * A counterexample file must name a preset (a machine configuration). These exceptions carry only the machine's
+     * sizes (its bounds), so the file gets this placeholder.
+     */
+    private static final String PLACEHOLDER_NAME = "machine";
 
     private EarlyFailures() {}
 
@@ -55,7 +64,12 @@ public final class EarlyFailures {
 
     private static RunResult shrinkAndReport(ReferenceBug bug, FailureWriter writer, RunContext context) {
         // The shrinker needs a preset. Make one with the failure's bounds, in which no operation is disabled.
-        Preset preset = new Preset(PRESET, "the bounds of a failure", bug.bounds(), Preset.MORE, Set.of());
+        Preset preset = new Preset(
+                PLACEHOLDER_NAME,
+                /* theme= */ "the bounds of a failure",
+                bug.bounds(),
+                /* paths= */ Preset.MORE,
+                /* frozen= */ Set.of());
         RandomSearch.FailingRun found =
                 new RandomSearch.FailingRun(preset, bug.run().ops(), bug.run().failure());
         Counterexample cex = Watchdog.watch(() -> new RandomFailureShrinker(context.seed(), context.stop())
@@ -64,19 +78,23 @@ public final class EarlyFailures {
         return resultOf(result, cex);
     }
 
-    /** Writes the file without running the implementation again, so there are no states to show. */
+    /**
+     * Writes the counterexample file, and returns the FAIL. The steps are not run again, so the report cannot show the
+     * machine's states.
+     */
     public static RunResult reportUnshrunk(UnshrunkFailure failure, RunContext context) {
         Run run = failure.run();
         String reason = String.valueOf(failure.getMessage());
         Counterexample cex = Counterexample.ofFailingRun(
-                        PRESET,
+                        /* id= */ PLACEHOLDER_NAME,
                         DesignField.of(failure.design()),
-                        PRESET,
+                        /* preset= */ PLACEHOLDER_NAME,
                         failure.bounds(),
                         failure.compare(),
                         run,
+                        // Record that the steps were not shrunk to a minimum.
                         new Minimal(run.ops().size(), /* from= */ null, Minimal.Claim.UNFINISHED),
-                        "seed " + context.seed())
+                        /* source= */ "seed " + context.seed())
                 .withDescription(List.of(reason), /* newWhy= */ "")
                 .withIdFromSteps();
         Path file = context.out().resolve(cex.id() + Counterexamples.EXTENSION);
@@ -89,6 +107,7 @@ public final class EarlyFailures {
             lines.add(FailureAdvice.replayLine(cex, failure.design(), file));
             result = result.withCounterexample(file).withLocation(Locations.of(cex, file.toString()));
         } else {
+            // The file could not be written, so print its text instead.
             lines.add(Counterexamples.print(cex));
         }
         return resultOf(result.withDetail(String.join("\n", lines)), cex);
@@ -99,7 +118,7 @@ public final class EarlyFailures {
                 + Phrases.count(cex.steps().size(), "step") + "; see " + cex.id() + Counterexamples.EXTENSION;
         return new RunResult(
                 List.of(failure),
-                List.of("the check ended at this failure"),
+                /* summary= */ List.of("the check ended at this failure"),
                 conclusion,
                 /* json= */ null,
                 /* html= */ null);

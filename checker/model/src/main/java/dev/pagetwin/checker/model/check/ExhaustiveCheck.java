@@ -36,16 +36,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>preset</em> is a small, named machine configuration with a set of operations.
  *
  * <ol>
- *   <li>{@link ExhaustivePlan} turns each preset into a {@link ExplorationSettings}, which describes one search.
- *   <li>The searches run one after the other, on threads or on a cluster, up to the first failure. Each gives one row
- *       of the report.
+ *   <li>{@link ExhaustivePlan} turns each preset into an {@link ExplorationSettings}, which describes one search.
+ *   <li>The searches run one after the other, on threads or on a cluster, up to the first failure. The result of a
+ *       search is one <em>row</em> of the report.
  *   <li>A failure is written as a counterexample. Otherwise {@link ExhaustiveSummary} says what was and was not
  *       tested.
  * </ol>
  *
  * @param design the scheme for managing memory tags that is under test
  * @param compare what is compared after each step
- * @param wantedBug the seeded (deliberately planted) bug to look for, or null for any divergence
+ * @param wantedBug the seeded (deliberately planted) bug to look for, or null to look for any failure
  * @param presets the names of the presets. If the list is empty, the default is the preset of the wanted bug. If no bug
  *     is wanted either, the default is all presets that are small enough
  * @param specOnly whether to search the specification alone, without the design
@@ -53,8 +53,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     Ignored if the design is not known to allow that
  * @param depth the maximum number of steps
  * @param maxStates the limit on states. Once a search has found more, it starts no further level of depth
- * @param tablePath the file for the table of results, or null. A later command reuses the rows of an interrupted
- *     command
+ * @param tablePath the file to which the rows are written as a table, or null. If the command is interrupted and run
+ *     again, it reuses the finished rows
  */
 public record ExhaustiveCheck(
         Design design,
@@ -66,7 +66,10 @@ public record ExhaustiveCheck(
         int depth,
         long maxStates,
         @Nullable Path tablePath) {
-    /** A check of every state of some presets, without a limit, and with symmetry only if the design declares it. */
+    /**
+     * A check of every state of the presets, without limits. It uses symmetry only if the design declares that
+     * numbering makes no difference to it.
+     */
     public static ExhaustiveCheck ofAllStates(Design design, Compare compare, List<String> presets) {
         return new ExhaustiveCheck(
                 design,
@@ -102,14 +105,14 @@ public record ExhaustiveCheck(
     /**
      * The result of all searches.
      *
-     * @param rulesForReview the advisory rules that the design has broken. Breaking them is no failure, but a human
-     *     should look at it
+     * @param rulesForReview the advisory hardware rules that the design has broken. Breaking such a rule is no failure,
+     *     but needs review
      */
     private record SearchOutcome(RunResult result, List<String> rulesForReview) {}
 
     /** Runs the searches, and builds the report from their results. */
     private SearchOutcome search(
-            List<ExplorationSettings> questions,
+            List<ExplorationSettings> searches,
             Explorer explorer,
             @Nullable ClusterAndDesignName remote,
             String engine,
@@ -117,25 +120,24 @@ public record ExhaustiveCheck(
             FailureWriter writer,
             RunContext context) {
         Throughput throughput = new Throughput();
-        // The reference design is pagetwin's own correct implementation. When it runs without a seeded bug, each
-        // operation that a preset enables must run at least once.
+        // The reference design is pagetwin's own correct implementation. Unless it has a seeded bug, the report
+        // requires that each operation which a preset enables has run at least once.
         boolean requiresEveryOperation = wantedBug == null && design == Designs.reference();
         TableFile tableFile = tablePath == null ? null : new TableFile(tablePath, design, requiresEveryOperation);
-        Function<ExplorationSettings, ExplorationResult> searcher = question -> {
+        Function<ExplorationSettings, ExplorationResult> searcher = settings -> {
             if (remote == null) {
-                return explorer.explore(question, context.stop(), context.progress(), throughput);
+                return explorer.explore(settings, context.stop(), context.progress(), throughput);
             }
-            PairModelSource modelSource = new ExhaustivePlan(this).modelSource(question, remote);
-            return explorer.explore(question, modelSource, remote.cluster(), context.progress(), throughput);
+            PairModelSource modelSource = new ExhaustivePlan(this).modelSource(settings, remote);
+            return explorer.explore(settings, modelSource, remote.cluster(), context.progress(), throughput);
         };
-        List<ExplorationResult> rows = searchEach(questions, searcher, tableFile, context);
+        List<ExplorationResult> rows = searchEach(searches, searcher, tableFile, context);
 
         ExplorationResult lastRow = rows.get(rows.size() - 1);
-        // failing() gives the steps that lead to a failure, or null if the search has found none.
         boolean failed = lastRow.failingSteps() != null;
-        List<String> notSearched = failed ? List.of() : presetNamesFrom(rows.size(), questions);
+        List<String> notSearched = failed ? List.of() : presetNamesFrom(rows.size(), searches);
         ExhaustiveSummary summary = new ExhaustiveSummary(this);
-        List<String> notes = summary.notes(questions, rows, failed);
+        List<String> notes = summary.notes(searches, rows, failed);
         List<String> tableNotes = List.of();
         if (tableFile != null) {
             tableFile.finish(notSearched, context.stop().shouldStop());
@@ -165,23 +167,23 @@ public record ExhaustiveCheck(
     }
 
     /**
-     * Runs the searches in their order, up to the first failure or an interrupt. A result that the table file has kept
-     * from an interrupted command is reused.
+     * Runs the searches in their order, up to the first failure or an interrupt. A search is skipped if the table file
+     * still has its row from an interrupted command.
      */
     private static List<ExplorationResult> searchEach(
-            List<ExplorationSettings> questions,
+            List<ExplorationSettings> searches,
             Function<ExplorationSettings, ExplorationResult> searcher,
             @Nullable TableFile tableFile,
             RunContext context) {
         List<ExplorationResult> rows = new ArrayList<>();
-        for (ExplorationSettings question : questions) {
-            ExplorationResult row = tableFile == null ? null : tableFile.reuseSavedRow(question);
+        for (ExplorationSettings settings : searches) {
+            ExplorationResult row = tableFile == null ? null : tableFile.reuseSavedRow(settings);
             if (row == null) {
-                row = searcher.apply(question);
+                row = searcher.apply(settings);
                 if (tableFile != null) {
                     // The table also lists the presets that are still to be searched, in case the command is
                     // interrupted.
-                    tableFile.add(row, presetNamesFrom(rows.size() + 1, questions));
+                    tableFile.add(row, presetNamesFrom(rows.size() + 1, searches));
                 }
             }
             rows.add(row);
@@ -199,12 +201,12 @@ public record ExhaustiveCheck(
         if (cex != null) {
             tests.add(writer.write(cex, design, /* notes= */ List.of()));
         }
-        // The baseline lists the failures that the user accepts. The states beyond such a failure stay untested.
+        // The user's baseline file lists known failures, which do not fail the command. But the search has stopped at
+        // the failure, and has not tested the states beyond it. So add an INCONCLUSIVE result (Gaps).
         boolean stoppedAtKnownFailure = tests.stream()
                 .anyMatch(test -> test.isNewFailure() && context.baseline().accepts(test.signature()));
         if (stoppedAtKnownFailure) {
             tests.add(ModelVerdicts.judge(
-                    // Gaps stands for something that was not tested, which rules out a pass.
                     new Gaps("search", "an exhaustive search cannot continue past a known failure")));
         }
         return tests;
@@ -214,17 +216,17 @@ public record ExhaustiveCheck(
      * Runs the searches as one part of a JUnit suite that also has a random search. If the design has infinitely many
      * states, or its state cannot be copied, this part is skipped.
      *
-     * <p>A design can declare {@code @Sometimes} conditions, which some test must reach. They may need other presets,
-     * so only the random search judges them.
+     * <p>A design can declare {@code @Sometimes} conditions, which must be true in at least one tested state. Reaching
+     * them may take other presets than these. So this method drops their result, and leaves them to the random search.
      */
     public RunResult runInJUnitSuite(FailureWriter writer, RunContext context) {
-        List<ExplorationSettings> questions;
+        List<ExplorationSettings> searches;
         try {
-            // A "trusting" search assumes that the specification is correct, and saves time by not checking the
-            // specification's own invariants. It loses some statistics, which a JUnit test does not print anyway.
-            questions = new ExhaustivePlan(this)
+            // Save time by not checking the specification's own invariants. Some statistics are then missing, but a
+            // JUnit test does not print them anyway.
+            searches = new ExhaustivePlan(this)
                     .questions().stream()
-                            .map(question -> question.withTrustInSpecification(true))
+                            .map(settings -> settings.withTrustInSpecification(true))
                             .toList();
         } catch (Unsupported limit) {
             // Report the design's untested parts, and why this search was skipped.
@@ -234,7 +236,7 @@ public record ExhaustiveCheck(
         }
         Options options = Options.defaults();
         SearchOutcome outcome = search(
-                questions,
+                searches,
                 new Explorer(options),
                 /* remote= */ null,
                 Phrases.count(options.workers(), "thread"),
@@ -245,23 +247,23 @@ public record ExhaustiveCheck(
         List<TestResult> tests = result.tests().stream()
                 .filter(test -> !test.name().equals(ExploreReport.SOMETIMES_RESULT_NAME))
                 .toList();
-        // A test prints only the conclusion, so the conclusion must also name the rules that need review.
+        // After a pass, keep the conclusion. Otherwise replace it by the counts of the results that were kept.
         List<String> parts = new ArrayList<>();
-        // The conclusion of a pass can stay. Otherwise count the results anew, without the @Sometimes result.
         parts.add(result.verdict() == Verdict.PASS ? result.conclusion() : new RunResult(tests, List.of()).counts());
+        // A JUnit test prints only the conclusion, so the conclusion must also name the rules that need review.
         parts.addAll(DesignCoverage.reviewNotes(outcome.rulesForReview()));
         return new RunResult(tests, List.of(), String.join("; ", parts), /* json= */ null, /* html= */ null);
     }
 
     /** The names of the presets from the index {@code first} on. */
-    private static List<String> presetNamesFrom(int first, List<ExplorationSettings> questions) {
-        return questions.stream()
+    private static List<String> presetNamesFrom(int first, List<ExplorationSettings> searches) {
+        return searches.stream()
                 .skip(first)
-                .map(question -> question.preset().name())
+                .map(settings -> settings.preset().name())
                 .toList();
     }
 
-    /** The counterexample of the last search, or null if that search has passed or had no design. */
+    /** The counterexample of the last search, or null if that search has passed or was of the specification alone. */
     private static @Nullable Counterexample counterexample(ExplorationResult last, @Nullable SeededBug wanted) {
         List<Op> failing = last.failingSteps();
         Design design = last.settings().design();

@@ -16,9 +16,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Works out which searches an {@link ExhaustiveCheck} runs. There is one search for each <em>preset</em> (a small,
- * named machine configuration), and a {@link ExplorationSettings} describes it.
+ * named machine configuration), and an {@link ExplorationSettings} describes it.
  *
- * <p>The check's <em>wanted</em> bug is the seeded (deliberately planted) bug that it looks for, if there is one.
+ * <p>A check may look for one seeded (deliberately planted) bug, which is called its <em>wanted</em> bug.
  */
 record ExhaustivePlan(ExhaustiveCheck check) {
     /** The presets that the user has named, or else the default presets. */
@@ -30,20 +30,23 @@ record ExhaustivePlan(ExhaustiveCheck check) {
         return wanted == null ? Presets.exhaustible() : List.of(Presets.get(wanted.preset()));
     }
 
-    /** One search for each selected preset that applies to the design, and for each CPU model that matters to it. */
+    /**
+     * The searches to run: one for each selected preset that applies to the design. A preset with contpte is normally
+     * searched once for each of the design's CPU models.
+     */
     List<ExplorationSettings> questions() {
         Design design = check.design();
         List<Preset> presets = DesignPresets.supportedBy(selectedPresets(), design);
         if (!check.specOnly() && check.wantedBug() == null) {
             presets = DesignPresets.onEachCpu(presets, design);
         }
-        List<ExplorationSettings> questions = new ArrayList<>();
+        List<ExplorationSettings> searches = new ArrayList<>();
         for (Preset preset : presets) {
-            questions.add(questionFor(preset));
+            searches.add(settingsFor(preset));
         }
         if (!check.specOnly()) {
             // The search must be able to save and restore the design's state.
-            Explorer.requireSnapshots(design, questions.get(0).preset());
+            Explorer.requireSnapshots(design, searches.get(0).preset());
         }
         boolean isUnlimited =
                 check.depth() == ExplorationSettings.NO_DEPTH_LIMIT && check.maxStates() == Long.MAX_VALUE;
@@ -51,53 +54,56 @@ record ExhaustivePlan(ExhaustiveCheck check) {
             // This throws if the design has infinitely many states, since the search would never end.
             design.checkFinite();
         }
-        return questions;
+        return searches;
     }
 
-    private ExplorationSettings questionFor(Preset preset) {
+    private ExplorationSettings settingsFor(Preset preset) {
         Design design = check.design();
-        // Both variants take over the design's settings for when tags are saved and zeroed. The first variant also
-        // changes the values that programs store, so that all four bits of a tag are tested.
+        // In both cases the preset adopts the design's rules for when tags are saved and zeroed. forExhaustiveSearch
+        // also changes the tag values that programs store, so that all four bits of a tag are tested.
         Preset adapted = check.wantedBug() == null
                 ? DesignPresets.forExhaustiveSearch(preset, design)
                 : DesignPresets.withProfileOfDesign(preset, design);
-        // A question without a design searches the specification alone.
-        ExplorationSettings question = ExplorationSettings.wholePreset(
+        // A null design makes the search cover the specification alone.
+        ExplorationSettings settings = ExplorationSettings.wholePreset(
                         adapted, check.specOnly() ? null : design, usesSymmetry())
                 .withCompare(check.compare())
                 .withDepthLimit(check.depth())
                 .withMaxStates(check.maxStates());
         SeededBug bug = onlyBugToReport();
-        return bug == null ? question : question.onlyMatching(bug::isShownBy);
+        return bug == null ? settings : settings.onlyMatching(bug::isShownBy);
     }
 
     /**
      * Returns the seeded bug if the search should stop only at that bug's failure. Returns null if it should stop at
      * any failure.
      *
-     * <p>A search for a seeded bug normally ignores other failures. The exception is a bug whose expected failure is a
-     * wrong result of a step ({@link Compare#RESULTS}). The design's state differs from the specification's before that
-     * step. A search never continues from a state that differs, so it would never reach the expected failure.
+     * <p>A search for a seeded bug normally ignores other failures. That does not work for a bug that is expected to
+     * show as a wrong result of a step ({@link Compare#RESULTS}). With such a bug, the design's state goes wrong at an
+     * earlier step, and a search never continues from a wrong state. So the search would never reach the wrong result.
      */
     private @Nullable SeededBug onlyBugToReport() {
         SeededBug wanted = check.wantedBug();
         return wanted == null || wanted.compare() == Compare.RESULTS ? null : wanted;
     }
 
-    /** A serializable description of the search, for cluster workers. */
-    PairModelSource modelSource(ExplorationSettings question, ClusterAndDesignName remote) {
+    /** A serializable description of the search, from which the workers of a cluster build the same search. */
+    PairModelSource modelSource(ExplorationSettings settings, ClusterAndDesignName remote) {
         SeededBug wanted = check.wantedBug();
-        DesignName name = wanted == null ? remote.design() : new DesignName(wanted.id(), "", List.of());
+        // The workers load the design by its name, or by the id of the seeded bug.
+        DesignName designName = wanted == null
+                ? remote.design()
+                : new DesignName(/* bug= */ wanted.id(), /* name= */ "", /* classpath= */ List.of());
         SeededBug bug = onlyBugToReport();
         String bugId = bug == null ? null : bug.id();
         return new PairModelSource(
-                question.preset().name(),
-                /* design= */ check.specOnly() ? null : name,
-                // The preset takes over this design's settings, even if the specification is searched alone.
-                name,
-                question.symmetry(),
-                question.depth(),
-                question.maxStates(),
+                settings.preset().name(),
+                /* design= */ check.specOnly() ? null : designName,
+                // The preset adopts the design's rules for saving tags, even if the specification is searched alone.
+                /* fits= */ designName,
+                settings.symmetry(),
+                settings.depth(),
+                settings.maxStates(),
                 bugId);
     }
 
@@ -110,6 +116,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
             return false;
         }
         Design design = check.design();
+        // A design is safe if its only state is the saved tags of each swap slot, or if its author says so.
         return check.specOnly() || design.savesTagsBySlot() || design.declaresSymmetry();
     }
 }

@@ -47,7 +47,11 @@ final class ExhaustiveSummary {
         return "design " + design.name() + bug + symmetry;
     }
 
-    /** The lines that are printed without {@code --verbose}: what was tested and, after a pass, what was not. */
+    /**
+     * The lines that are printed without {@code --verbose}: what was tested and, after a pass, what was not.
+     *
+     * @param tableNotes notes on the rows that were reused from an interrupted command
+     */
     List<String> briefLines(ExploreReport report, List<String> tableNotes) {
         List<ExplorationResult> rows = report.rows();
         ScopeSummary scope = new ScopeSummary(describeTested(rows));
@@ -57,13 +61,13 @@ final class ExhaustiveSummary {
             lines.addAll(report.traceOfSpecification());
             return lines;
         }
+        // "Monitors" are the checks of hardware rules. Breaking one of these is no failure, but needs review.
         scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.monitorsForReview()))
                 .add(Heading.NOTE, notesOnOtherChoices(rows))
                 .add(Heading.NOTE, tableNotes)
                 // This command runs a model, and never Linux's own code.
                 .add(Heading.NOT_TESTED, ScopeSummary.REAL_LINUX)
                 .add(Heading.NOT_TESTED, "larger machines, and other combinations of features")
-                // Reservations are the parts of the design that were not checked.
                 .add(Heading.NOT_TESTED, design.notTestedRemarks())
                 .add(
                         Heading.NOT_TESTED,
@@ -74,12 +78,12 @@ final class ExhaustiveSummary {
                     "operations that never ran: "
                             + Phrases.first(3, report.coverage().operationsNeverRun()));
         }
-        // The summary must stay short. It leaves room for the verdict and one other line, and refers to --verbose for
-        // the rest.
+        // The output has a limit on its lines. Leave room for the verdict and one other line. If some items do not fit,
+        // a last line refers to --verbose.
         return scope.linesAboveVerdict(report.conclusion(), /* otherLines= */ 1, "--verbose");
     }
 
-    /** Says what was tested: the subject, the presets and their largest sizes. */
+    /** Says what was tested: the design or seeded (deliberately planted) bug, the presets, and their largest sizes. */
     private String describeTested(List<ExplorationResult> rows) {
         List<Preset> searched =
                 rows.stream().map(row -> row.settings().preset()).toList();
@@ -97,9 +101,8 @@ final class ExhaustiveSummary {
     }
 
     /**
-     * Names the special situations that widened presets have reached. A widened preset is a larger variant of another
-     * preset, made to reach one rare situation. The report names that situation, since the sizes alone would not show
-     * it.
+     * Names the special situations that the searches have reached, such as "two pages in swap at once". Each is the
+     * goal of a <em>widened</em> preset, which is a preset that was enlarged to make that situation possible.
      */
     private static String describeSituationsReached(List<ExplorationResult> rows) {
         Set<String> goals = new TreeSet<>();
@@ -117,8 +120,8 @@ final class ExhaustiveSummary {
     }
 
     /** The notes of the full report. */
-    List<String> notes(List<ExplorationSettings> questions, List<ExplorationResult> rows, boolean failed) {
-        List<String> notes = new ArrayList<>(symmetryNotes(questions));
+    List<String> notes(List<ExplorationSettings> searches, List<ExplorationResult> rows, boolean failed) {
+        List<String> notes = new ArrayList<>(symmetryNotes(searches));
         notes.addAll(DesignPresets.notes(plan.selectedPresets(), design));
         notes.addAll(notesOnOtherChoices(rows));
         notes.addAll(DesignCoverage.notes(design, failed));
@@ -137,14 +140,17 @@ final class ExhaustiveSummary {
                 : List.of(DesignCoverage.noteOnOtherChoices(Phrases.count(differing, "transition")));
     }
 
-    /** A note if symmetry reduction was requested, but could not be used everywhere. */
-    private List<String> symmetryNotes(List<ExplorationSettings> questions) {
+    /**
+     * A note if the user has asked for symmetry reduction, but some searches could not use it. Symmetry reduction
+     * treats states as one if they differ only in the numbering of processes, pages or slots.
+     */
+    private List<String> symmetryNotes(List<ExplorationSettings> searches) {
         if (check.symmetry() && !plan.usesSymmetry()) {
             return List.of("symmetry is off: " + design.origin().whySymmetryIsOff());
         }
-        List<String> withoutSymmetry = questions.stream()
-                .filter(question -> plan.usesSymmetry() && !question.symmetry())
-                .map(question -> question.preset().name())
+        List<String> withoutSymmetry = searches.stream()
+                .filter(settings -> plan.usesSymmetry() && !settings.symmetry())
+                .map(settings -> settings.preset().name())
                 .toList();
         return withoutSymmetry.isEmpty()
                 ? List.of()

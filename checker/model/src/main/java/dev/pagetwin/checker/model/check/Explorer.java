@@ -31,7 +31,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs one exhaustive search, on threads or on a cluster, and shows its progress. The {@link ExplorationSettings}
- * describe the search: the preset (machine configuration), the design and the limits.
+ * describe the search: the preset (machine configuration), the design and the limits. The progress also goes to a
+ * {@link Throughput}, which collects samples for a chart in the HTML report.
  *
  * @param options the settings of a search on threads
  */
@@ -45,49 +46,55 @@ public record Explorer(Options options) {
         try {
             design.boot(preset.bounds()).snapshot();
         } catch (RuntimeException | LinkageError e) {
-            // If the cause is a limit of pagetwin, pass that on. Anything else is a fault of the design.
+            // If the cause is Unsupported (a limit of pagetwin), rethrow it. Anything else is a fault of the design.
             Unsupported.rethrow(e);
             throw new BadInput("design " + design.name() + ": does not boot or save its state in " + preset.name()
                     + ", " + ThrowSites.describe(e));
         }
     }
 
-    /** Searches on a cluster. {@code modelSource} must describe the same model as {@code question}. */
+    /**
+     * Searches on a cluster.
+     *
+     * @param modelSource the serializable form of {@code settings}, from which the workers build the model to search
+     */
     ExplorationResult explore(
-            ExplorationSettings question,
+            ExplorationSettings settings,
             PairModelSource modelSource,
             SearchCluster cluster,
             Progress reporter,
             Throughput throughput) {
-        return explore(question, Options.defaults(), reporter, throughput, (model, watched) -> {
-            String remote = modelSource.model().name();
-            if (!remote.equals(model.name())) {
-                throw new IllegalStateException("the workers would search " + remote + ", not " + model.name());
+        return explore(settings, Options.defaults(), reporter, throughput, (model, observedOptions) -> {
+            String workersModel = modelSource.model().name();
+            if (!workersModel.equals(model.name())) {
+                throw new IllegalStateException("the workers would search " + workersModel + ", not " + model.name());
             }
-            return cluster.explore(modelSource, watched.observer());
+            return cluster.explore(modelSource, observedOptions.observer());
         });
     }
 
     /** Searches on threads. */
-    ExplorationResult explore(ExplorationSettings question, Stop stop, Progress reporter, Throughput throughput) {
-        Options local = options.withStop(stop);
-        return explore(question, local, reporter, throughput, (model, watched) -> new Search(model, watched).run());
+    ExplorationResult explore(ExplorationSettings settings, Stop stop, Progress reporter, Throughput throughput) {
+        Exploration.Searcher<IOException> onThreads =
+                (model, observedOptions) -> new Search(model, observedOptions).run();
+        return explore(settings, options.withStop(stop), reporter, throughput, onThreads);
     }
 
+    /** Adds a progress observer to the options, and lets {@code searcher} run the search with them. */
     private static ExplorationResult explore(
-            ExplorationSettings question,
+            ExplorationSettings settings,
             Options options,
             Progress reporter,
             Throughput throughput,
             Exploration.Searcher<IOException> searcher) {
-        String name = question.preset().name();
+        String name = settings.preset().name();
         throughput.recordSample(name, 0);
-        Options watched = options.withObserver(progress -> {
+        Options observedOptions = options.withObserver(progress -> {
             throughput.recordSample(name, progress.distinct());
             showProgress(name, progress, reporter);
         });
         try {
-            return Exploration.run(question, watched, searcher);
+            return Exploration.run(settings, observedOptions, searcher);
         } catch (IllegalArgumentException e) {
             throw new BadInput("--preset " + name + ": " + e.getMessage());
         } catch (IOException e) {
@@ -97,7 +104,8 @@ public record Explorer(Options options) {
 
     /** Reports the progress of a search. */
     public static void showProgress(String name, SearchProgress progress, Progress reporter) {
-        // The estimate of the states left is negative until the search can make an estimate.
+        // distinct() counts the states reached so far, and queue() the states at the current depth. left() estimates
+        // the remaining states, and is negative until the search can make an estimate.
         String left = progress.left() < 0 ? "" : String.format(Locale.ROOT, ", about %,d left", progress.left());
         String status = String.format(
                 Locale.ROOT,
@@ -111,7 +119,12 @@ public record Explorer(Options options) {
         reporter.at(status, progress.distinct(), estimatedTotal);
     }
 
-    /** The shortest counterexample with the same failure, or null if a limit ended the search. */
+    /**
+     * Searches for the shortest counterexample with the same failure as the file's. Returns null if a limit ended the
+     * search.
+     *
+     * @throws BadInput if the file needs something that an exhaustive search does not support
+     */
     @Nullable
     Counterexample findShortestCounterexample(CexFile file, Design design, RunContext context) {
         Counterexample cex = file.counterexample();
@@ -119,17 +132,19 @@ public record Explorer(Options options) {
             throw new BadInput(file.name() + ": --exhaustive compares states, and this file compares "
                     + Output.lowerCaseName(cex.compare()));
         }
+        // A bulk step is a whole call on a range of pages. Raced wraps a step during which another CPU interferes, and
+        // Raced.without unwraps it.
         if (cex.ops().stream().map(Raced::without).anyMatch(Bulk.class::isInstance)) {
             throw new BadInput(file.name() + ": has a bulk step, which --exhaustive does not search");
         }
         if (cex.ops().stream().anyMatch(Raced::hasLockRace)) {
             throw new BadInput(file.name() + ": has race=lock, which --exhaustive does not search");
         }
-        // The proof is a breadth-first search for the same failure in fewer steps.
+        // Search breadth first for the same failure in fewer steps. If there is no such run, the file is the shortest.
         ShortestRunProof proof = new ShortestRunProof(cex, design);
-        ExplorationSettings question = proof.searchForShorterRun();
-        requireSnapshots(design, question.preset());
-        ExplorationResult answer = explore(question, context.stop(), context.progress(), new Throughput());
+        ExplorationSettings settings = proof.searchForShorterRun();
+        requireSnapshots(design, settings.preset());
+        ExplorationResult answer = explore(settings, context.stop(), context.progress(), new Throughput());
         boolean isConclusive =
                 answer.failingSteps() != null || answer.outcome().status() == SearchResult.Status.EXHAUSTED;
         return isConclusive ? proof.shortestCounterexample(answer) : null;

@@ -32,8 +32,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class FailureResults {
     /**
-     * pagetwin appends cleanup steps to the steps of a user's file or test. This text ends a sentence that explains
-     * them.
+     * The end of a sentence that explains the cleanup to the user. The cleanup is the steps that pagetwin appends to
+     * the steps of a user's file or test.
      */
     static final String CLEANUP_EXPLANATION =
             "the cleanup, which finishes all calls, reads every page back and frees it.";
@@ -41,25 +41,26 @@ public final class FailureResults {
     private FailureResults() {}
 
     /**
-     * A text that identifies a kind of failure, whichever step, page or swap slot shows it. A baseline lists known
-     * failures by this text. It consists of the differing fields without their numbers, and the broken properties.
+     * A text that identifies a kind of failure, whichever step, page or swap slot shows it. The user's baseline file
+     * lists known failures by this text. The text names the fields in which the two models differ, without page or slot
+     * numbers, and then the broken properties.
      */
     public static String signature(Divergence divergence) {
-        String paths = divergence.differences().stream()
+        String fields = divergence.differences().stream()
                 .map(difference -> difference.place().withoutNumbers())
                 .distinct()
                 .collect(Collectors.joining(", "));
         if (divergence.broken().isEmpty()) {
-            return paths;
+            return fields;
         }
-        return paths + " (breaks " + String.join(", ", divergence.broken()) + ")";
+        return fields + " (breaks " + String.join(", ", divergence.broken()) + ")";
     }
 
     /**
      * The result for a replayed file on which the design has failed.
      *
-     * @param failure the steps as the design ran them, which may include steps of the cleanup after the file's own
-     *     steps
+     * @param failure the steps that the design has run: the file's steps, and perhaps steps of the cleanup
+     * @param divergence at which step the design has failed, and how
      */
     static TestResult resultOfReplay(CexFile file, Counterexample failure, Divergence divergence, Design design) {
         RecordedRun recording = RecordedRun.of(failure, design);
@@ -73,7 +74,9 @@ public final class FailureResults {
         }
         lines.add("");
         lines.addAll(FailureAdvice.relatedFiles(failure, design));
-        String sentence = FailureSentence.of(failure.withEnd(Counterexample.End.atFailingStep(failure, design)));
+        // The "end" of a counterexample is the harm that a program would see. Add it, so that the sentence can name it.
+        Counterexample withHarm = failure.withEnd(Counterexample.End.atFailingStep(failure, design));
+        String sentence = FailureSentence.of(withHarm);
         return ModelVerdicts.judge(new Diverged(file.name(), sentence))
                 .withSignature(file.counterexample().id() + ": " + divergence.words())
                 .withDetail(String.join("\n", lines))
@@ -86,14 +89,15 @@ public final class FailureResults {
                 .withSignature(signature(cex.divergence()));
     }
 
-    /** Writes each counterexample to the output directory, under its id. */
+    /** Returns a writer that saves each counterexample in the output directory, in a file named after its id. */
     public static FailureWriter fileWriter(RunContext context) {
         return (cex, design, notes) -> write(cex, design, notes, context);
     }
 
     /**
-     * Writes a new counterexample to its file, and returns the result. The result's detail has the evidence, the steps,
-     * the notes, and advice on what to do with the file. If the file cannot be written, its text replaces the advice.
+     * Writes a new counterexample to its file, and returns the result. The result's detail has the places to look at,
+     * the steps, the notes, and advice on what to do with the file. If the file cannot be written, the detail has the
+     * counterexample's text instead of the advice.
      *
      * @param origin lines on how the failure was found
      */
@@ -131,8 +135,9 @@ public final class FailureResults {
     }
 
     /**
-     * The states to show for a failure of a target that cannot be run again here, such as a real kernel. They come from
-     * a run of the reference implementation, and the divergence comes from the file.
+     * Records the machine's states for the report of a failure that cannot be run again here, such as a failure of a
+     * real kernel. The states come from running the same steps on pagetwin's reference implementation. The description
+     * of the failure comes from {@code cex}.
      */
     public static RecordedRun recordOnReference(Counterexample cex) {
         return RecordedRun.of(cex, Designs.reference()).withDivergence(cex.divergence());

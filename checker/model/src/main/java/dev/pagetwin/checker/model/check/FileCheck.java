@@ -15,10 +15,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs counterexamples and step files as tests.
+ * Runs files as tests, for the command {@code replay}. A file is either a counterexample or a <em>step file</em>, which
+ * is a hand-written list of steps.
  *
- * @param selected the design under test. If null, a counterexample runs on the design or seeded bug that it names, and
- *     a step file on the reference
+ * @param selected the design under test, or null. If it is null, a step file runs on pagetwin's reference
+ *     implementation, and a counterexample runs on the design or the seeded (deliberately planted) bug that it names
+ * @param compare what is compared after each step
  */
 public record FileCheck(@Nullable Design selected, Compare compare, RunContext context) {
     /**
@@ -52,6 +54,7 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
         replayer.readErrors().forEach(context.errors());
         boolean failed = tests.stream().anyMatch(TestResult::isNewFailure);
         if (!failed) {
+            // If important parts of the design were not tested, this makes the verdict INCONCLUSIVE.
             tests.addAll(DesignCoverage.gapResults(design));
         }
         boolean filesChooseDesigns = selected == null && !files.stream().allMatch(StepFileRunner::isStepFile);

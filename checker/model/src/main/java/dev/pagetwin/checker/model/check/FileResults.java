@@ -10,17 +10,23 @@ import dev.pagetwin.checker.model.twin.Design;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Sums up a run of the user's files on designs: counterexamples, step files or litmus tests. */
+/**
+ * Sums up the results of running the user's files as tests. The files are counterexamples, hand-written lists of steps,
+ * or litmus tests (short programs of system calls).
+ */
 public final class FileResults {
-    /** The lines to leave free above the summary for the result of a single file: its name, and a message of two. */
-    private static final int LINES_OF_FILE = 3;
+    /**
+     * The output has a limit on its lines. The summary leaves this many for the result of a single file: one line for
+     * the file's name, and two for its message.
+     */
+    private static final int LINES_FOR_FILE_RESULT = 3;
 
-    /** The JSON report. */
+    /** The JSON report. {@code summary} holds the designs' notes on what was and was not checked. */
     private record Document(List<String> summary) {}
 
     private FileResults() {}
 
-    /** Counts the results, for the last line. */
+    /** Counts the results for the last line of the output, as in "3 tests passed, 1 skipped". */
     public static String describeCounts(List<TestResult> tests) {
         RunResult result = new RunResult(tests, List.of());
         if (result.hasFailed()) {
@@ -51,8 +57,8 @@ public final class FileResults {
     }
 
     /**
-     * Combines the results with the scope, which says what was and was not tested, and with the designs' notes for the
-     * JSON report. After a failure, both are left out.
+     * Packs the results with a summary of what was and was not tested, and with the JSON report. If a test has failed
+     * unexpectedly, there is no summary and no JSON report.
      *
      * @param tested what was tested, in words
      * @param conclusion the text of the last line
@@ -73,7 +79,8 @@ public final class FileResults {
             scope.add(Heading.NOT_TESTED, design.notTestedRemarks());
             notes.addAll(design.notes());
         }
-        List<String> summary = scope.linesAboveVerdict(conclusion, LINES_OF_FILE, "--json");
+        // If some lines do not fit, the summary refers the user to --json.
+        List<String> summary = scope.linesAboveVerdict(conclusion, LINES_FOR_FILE_RESULT, "--json");
         return new RunResult(tests, summary, conclusion, new Document(notes), /* html= */ null);
     }
 }

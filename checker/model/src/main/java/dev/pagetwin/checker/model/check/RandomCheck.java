@@ -38,10 +38,10 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the command {@code check} on a design in this process. A <i>design</i> is a scheme for managing memory tags. The
- * <i>reference implementation</i> is pagetwin's own correct design. A <i>seeded bug</i> is a bug that we have planted
- * in the reference implementation, to see that the checker finds it. A <i>divergence</i> is a failure: the design
- * departs from the specification. The stages are:
+ * Runs the command {@code check}, which compares a design with the specification on random steps. If the user gives no
+ * design, the command is pagetwin's <i>self-test</i>: it tests the <i>reference implementation</i>, pagetwin's own
+ * correct design. The self-test also checks that pagetwin still catches the <i>seeded bugs</i>, which we have planted
+ * in variants of the reference implementation. The stages are: in variants of the reference implementation. The stages
  *
  * <ol>
  *   <li>Replay the counterexample files.
@@ -52,8 +52,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Report what was found, and what was and was not tested ({@link RandomCheckSummary}).
  * </ol>
  *
- * <p>Stages 3 and 4 belong to pagetwin's self-test. They run only if the user has given neither a design nor presets
- * (named machine configurations), and nothing has failed yet.
+ * <p>Stages 3 and 4 run only in the self-test. They are skipped if the user has selected presets (named machine
+ * configurations), or if the random tests have found a failure.
  */
 public final class RandomCheck {
     // Where the stages begin on the progress bar.
@@ -84,13 +84,13 @@ public final class RandomCheck {
     /** See {@link #reviewNotes()}. Set while the report is built. */
     private List<String> reviewNotes = List.of();
 
-    /** See {@link #leaveRoomFor}. */
+    /** Gives the number of lines that the caller prints besides the summary. See {@link #leaveRoomFor}. */
     private IntSupplier linesOfCaller = () -> 0;
 
     /**
-     * The options of {@code check} that apply only to a design in this process.
+     * The options of {@code check} that apply only to a design that runs in this JVM, and not to a real kernel.
      *
-     * @param presets names of presets; empty for all that exercise the design
+     * @param presets the names of the presets to test; if empty, all presets that exercise the design
      * @param counterexamples the directory of the user's files to replay, or null
      * @param remote the cluster to search on, or null
      */
@@ -103,7 +103,7 @@ public final class RandomCheck {
                 new Settings(List.of(), /* counterexamples= */ null, /* verbose= */ false, /* remote= */ null);
     }
 
-    /** Creates a check whose known failures are those in the user's baseline file. */
+    /** Creates a check that takes the known failures from the user's baseline file, which lists accepted failures. */
     RandomCheck(@Nullable Design userDesign, Compare compare, Settings settings, RunContext context) {
         this(
                 userDesign,
@@ -129,9 +129,10 @@ public final class RandomCheck {
     }
 
     /**
-     * Shortens the summary of a PASS, which has a limited number of lines, to leave room for the caller's own lines.
+     * Reserves lines of the output for the caller. The output of a PASS has a limit on its lines, so the summary gets
+     * shorter.
      *
-     * @param lines gives the number of the caller's lines. It is asked when the check ends
+     * @param lines gives the number of lines to reserve. It is called when the check ends
      */
     public void leaveRoomFor(IntSupplier lines) {
         linesOfCaller = lines;
@@ -158,16 +159,18 @@ public final class RandomCheck {
 
     private RunResult runStages() {
         List<Preset> selectedPresets = PresetSelection.expandNames("--preset", settings.presets());
-        // The schedule lists the runs of the search. Its first runs repeat the recorded steps of each seeded bug.
+        // The schedule lists the runs of the random search. It begins by replaying, on the design, the steps that are
+        // recorded for each seeded bug.
         RunSchedule schedule = new RunSchedule(design, compare, selectedPresets, SeededBugRun.committed());
         // Stage 1: the files.
         CexFileReplayer replayer = replayFiles();
-        ReplaySummary files = replayer.summary();
+        ReplaySummary fileCounts = replayer.summary();
 
         // Stage 2: the random search.
         RandomSearch search = new RandomSearch(schedule, workers());
         boolean isFullSelfTest = userDesign == null && settings.presets().isEmpty();
         RunContext searchContext = stageContext(PERCENT_AFTER_FILES, isFullSelfTest ? PERCENT_BEFORE_SUITE : 100);
+        // This runs the search until its budget is spent, or it finds a failure that is not known.
         BudgetedSearch budgeted = new BudgetedSearch(
                 schedule, search, /* testsGivenDesign= */ userDesign != null, isKnown, searchContext);
         RandomSearch.FailingRun found = budgeted.run();
@@ -187,9 +190,9 @@ public final class RandomCheck {
         // Stage 5: the report.
         if (failure != null) {
             tests.add(0, failure.testResult());
-            // Each seeded bug builds on the reference implementation. If the reference implementation is broken, many
-            // files of seeded bugs stop reproducing, all for that one cause. Drop their results, so that they do not
-            // bury the real failure. The last line of the output still counts them.
+            // Each seeded bug builds on the reference implementation. If the reference implementation is broken, the
+            // counterexamples of many seeded bugs no longer fail as recorded. Drop their results, which would bury the
+            // real failure. The last line of the output still counts them.
             tests.removeAll(replayer.notReproduced());
         }
         for (String signature : budgeted.knownFailures()) {
@@ -198,7 +201,7 @@ public final class RandomCheck {
         reviewNotes = search.coverage().reviewNotes();
 
         boolean searchedEverything = settings.presets().isEmpty() && failure == null;
-        // Some parts of a design can be called untested only after a search of all presets.
+        // After a search of all presets, a known bug that no run has reproduced also counts as untested.
         List<String> untested =
                 searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.untestedParts();
         RandomCheckSummary summary =
@@ -207,7 +210,8 @@ public final class RandomCheck {
                 design.name(),
                 context.seed(),
                 budgeted.describeBudget(),
-                userDesign == null ? files : withBugRuns(files, schedule, search),
+                userDesign == null ? fileCounts : withBugRuns(fileCounts, schedule, search),
+                // The machines of realistic size that the search has tested.
                 schedule.progressAfter(search.runs()).describeStressRuns(),
                 // The small cases that the search has tested exhaustively.
                 schedule.progressAfter(search.runs()).describeExhaustiveRuns(),
@@ -228,8 +232,8 @@ public final class RandomCheck {
     }
 
     /**
-     * Runs stage 4, the exhaustive search of the "cores", which are small abstract models of subsystems, unless the
-     * user has interrupted the check or asked for a short check.
+     * Runs stage 4: the exhaustive search of the <i>cores</i>, which are small abstract models of subsystems. The stage
+     * is skipped if the user has interrupted the check, or has asked for a short check.
      */
     private CoreReport checkCore(BudgetedSearch search) {
         if (context.stop().shouldStop()) {
@@ -263,8 +267,8 @@ public final class RandomCheck {
     }
 
     /**
-     * Replays the counterexample files in the user's directory. The self-test defaults to pagetwin's own files, each of
-     * which must reproduce its seeded bug.
+     * Replays the counterexample files in the user's directory. Without a directory, the self-test replays pagetwin's
+     * own files, and each of them must reproduce its seeded bug.
      */
     private CexFileReplayer replayFiles() {
         Path directory = settings.counterexamples();
@@ -284,8 +288,8 @@ public final class RandomCheck {
     }
 
     /**
-     * The random search begins by replaying, on the design, the recorded runs of pagetwin's seeded bugs. This adds
-     * those runs to the counts of replayed files.
+     * Returns the counts of replayed files, plus the replays of seeded bugs' steps with which the random search has
+     * begun.
      */
     private ReplaySummary withBugRuns(ReplaySummary files, RunSchedule schedule, RandomSearch search) {
         // The replays come first in the schedule, and a short search may not get through all of them.
@@ -323,8 +327,8 @@ public final class RandomCheck {
     }
 
     /**
-     * Notes on the advisory rules that the design has broken. Breaking them is no failure, but a human should look at
-     * it. Empty until {@link #run} ends.
+     * Notes on the advisory hardware rules that the design has broken. Breaking such a rule is no failure, but needs
+     * review. The list is empty until {@link #run} ends.
      */
     public List<String> reviewNotes() {
         return reviewNotes;

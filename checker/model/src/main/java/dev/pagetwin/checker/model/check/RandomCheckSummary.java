@@ -43,18 +43,18 @@ record RandomCheckSummary(Design design, boolean isUserDesign, List<Preset> sele
         if (report.failure() != null) {
             return scope.lines();
         }
-        Set<String> inapplicable = new TreeSet<>(DesignPresets.skipReasons(selectedPresets, design));
-        // Add the reasons why files were skipped. The self-test skips only the files that need a real kernel. It needs
-        // no such line, since the summary already says that no kernel was tested.
+        Set<String> skipReasons = new TreeSet<>(DesignPresets.skipReasons(selectedPresets, design));
+        // Add the reasons why counterexample files were skipped, except in the self-test. The self-test skips only the
+        // files that need a real kernel, and the summary already says that no kernel was tested.
         if (isUserDesign) {
-            inapplicable.addAll(report.replayed().skippedByReason().keySet());
+            skipReasons.addAll(report.replayed().skippedByReason().keySet());
         }
+        // forReview() names the broken hardware rules that are no failure, but need review.
         scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.coverage().forReview()))
                 .add(Heading.NOTE, notesOnOtherChoices(report.coverage()))
-                // Reservations are the parts of the design that were not checked.
                 .add(Heading.NOT_TESTED, design.notTestedRemarks())
                 .add(Heading.NOT_TESTED, leftOut)
-                .add(Heading.NOT_TESTED, DesignCoverage.skippedRunsLine(inapplicable))
+                .add(Heading.NOT_TESTED, DesignCoverage.skippedRunsLine(skipReasons))
                 // The probe measures which parts of the design's own code have run.
                 .add(Heading.COVERAGE, design.probe().coverageNotes());
         // The summary must stay short. Besides the verdict, leave room for one other line and for the caller's lines.
@@ -62,7 +62,11 @@ record RandomCheckSummary(Design design, boolean isUserDesign, List<Preset> sele
         return scope.linesAboveVerdict(report.conclusion(), otherLines, "--verbose");
     }
 
-    /** The notes of the full report, for {@code --verbose}, JSON and HTML. */
+    /**
+     * The notes of the full report, for {@code --verbose}, JSON and HTML.
+     *
+     * @param extraSteps how many steps the search has run beyond its budget
+     */
     List<String> notes(long extraSteps, Coverage coverage, boolean failed) {
         List<String> notes = new ArrayList<>();
         if (extraSteps > 0) {

@@ -19,7 +19,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Writes and reports the result of the command {@code shrink}. Each method is for one way in which it can end.
+ * Writes and reports the result of the command {@code shrink}. The command ends with one of {@link #doesNotReproduce},
+ * {@link #notProven} and {@link #write}.
  *
  * @param path the input file, or {@code -} for standard input
  * @param original the counterexample that was read from there
@@ -41,18 +42,23 @@ record ShrinkResults(Path path, CexFile original, RunContext context) {
     }
 
     /**
-     * Writes the shrunk counterexample to the output directory, unless that would leave the input file as it is.
+     * Writes the shrunk counterexample to the output directory. Writes nothing if that would only replace the input
+     * file by the same text.
      *
-     * @param proven whether an exhaustive search has shown that none is shorter
+     * @param proven whether an exhaustive search has shown that no counterexample is shorter
      */
     RunResult write(Counterexample shrunk, boolean proven) {
         Counterexample before = original.counterexample();
         Path file = context.out().resolve(outputFileName());
         boolean isUnchanged = file.equals(path) && Counterexamples.print(shrunk).equals(original.text());
-        if (!isUnchanged && !context.tryWrite(() -> CexFiles.write(file, shrunk))) {
-            return new RunResult(
-                    List.of(ModelVerdicts.judge(new UnusableFile(file.toString(), "not written"))),
-                    Counterexamples.print(shrunk).lines().toList());
+        if (!isUnchanged) {
+            boolean isWritten = context.tryWrite(() -> CexFiles.write(file, shrunk));
+            if (!isWritten) {
+                // Print the counterexample instead, so that it is not lost.
+                return new RunResult(
+                        List.of(ModelVerdicts.judge(new UnusableFile(file.toString(), "not written"))),
+                        Counterexamples.print(shrunk).lines().toList());
+            }
         }
         boolean stopped = context.stop().shouldStop();
         String note = "";

@@ -21,18 +21,19 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The failure that has ended a {@link RandomCheck}, after it was shrunk and its counterexample file was written. The
- * factory methods do both.
+ * The failure that has ended a {@link RandomCheck}. The factory methods shrink the failure, and write its
+ * counterexample file.
  *
  * @param testResult the failed test that the user sees
- * @param forReport the failure as the {@link CheckReport} holds it
+ * @param forReport the same failure, in the form that the {@link CheckReport} needs
  */
 record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
     /**
-     * Shrinks a failure of the random search. If the result is still long, searches for a shorter counterexample.
+     * Shrinks a failure of the random search. If the result is still long, searches for another failing run that is
+     * shorter.
      *
      * @param schedule the runs of the search that has found the failure
-     * @param isNew selects the failures that may be reported instead
+     * @param isNew whether a failure is not already known. Only a new failure may replace {@code found}
      */
     static ShrunkFailure ofRandomSearch(
             RunSchedule schedule,
@@ -46,10 +47,11 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
     }
 
     /**
-     * Shrinks the failure of the reference implementation's test suite, or returns null if the suite has passed.
+     * Shrinks the failure that the test suite has found, or returns null if the suite has passed.
      *
-     * <p>The suite also runs other designs, which build on the reference implementation. If the same steps fail on the
-     * reference implementation too, the bug is there, and so they are shrunk there.
+     * <p>The suite tests pagetwin's reference implementation, and other designs that build on it. If such a design has
+     * failed, its steps are first tried on the reference implementation. If they fail there too, the bug is in the
+     * reference implementation, so they are shrunk on the reference implementation.
      *
      * @param compare what is compared after each step of the reference implementation
      */
@@ -66,7 +68,7 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
         return shrinkOnce(failedRun.design(), failedRun.compare(), found, context);
     }
 
-    /** Shrinks a failure, and does not search for a shorter one. */
+    /** Shrinks a failure, without searching for another failing run that is shorter. */
     private static ShrunkFailure shrinkOnce(
             Design design, Compare compare, RandomSearch.FailingRun found, RunContext context) {
         RandomFailureShrinker shrinker = new RandomFailureShrinker(context.seed(), context.stop());
@@ -83,7 +85,7 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
         context.progress().at(activity, /* steps= */ 0, /* max= */ 0);
         try {
             Counterexample cex = shrinking.get();
-            // The signature is the text by which a baseline file would list this failure.
+            // The user can list known failures in a baseline file. The signature is this failure's text for that list.
             String signature = FailureResults.signature(found.divergence());
             TestResult written = FailureResults.fileWriter(context).write(cex, design, /* notes= */ List.of());
             String fileName = cex.id() + Counterexamples.EXTENSION;

@@ -34,8 +34,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Runs a hand-written file of model steps on a design, in lockstep with the specification, and then runs the
- * {@link Cleanup}. A pass shows a transcript of the steps. A failure is shrunk, and written as a counterexample.
+ * Runs a <em>step file</em>, which is a hand-written list of steps, on a design and on the specification side by side.
+ * The {@link Cleanup} follows: it finishes all calls, reads every page back and frees it, which can reveal a further
+ * failure. A pass shows a transcript of the steps. A failure is shrunk, and written as a counterexample.
  */
 public final class StepFileRunner {
     private final Design design;
@@ -48,7 +49,10 @@ public final class StepFileRunner {
         this.context = context;
     }
 
-    /** Whether a file holds model steps. Its name decides first, since a short litmus test can look the same. */
+    /**
+     * Whether a file is a step file. The extension is checked before the contents, because a short litmus test (a
+     * program of system calls) can look like a step file.
+     */
     public static boolean isStepFile(Path file) {
         if (file.toString().endsWith(StepFile.EXTENSION)) {
             return true;
@@ -66,9 +70,10 @@ public final class StepFileRunner {
     }
 
     /**
-     * Runs one file. If it is malformed, the error is printed and the result says so, and other files can go on.
+     * Runs one file. If the file is malformed, prints the error and returns a result that says so. The caller can then
+     * go on with other files.
      *
-     * @throws BadInput instead, if it is the only file
+     * @throws BadInput if the file is malformed and {@code isOnlyFile} is true
      */
     TestResult run(Path path, boolean isOnlyFile) {
         try {
@@ -91,9 +96,9 @@ public final class StepFileRunner {
         Transcript transcript = Transcript.startRecording(run);
         LineResults lines = file.runIn(run);
         if (run.hasFailed()) {
-            return shrinkAndWrite(path, run, List.of());
+            return shrinkAndWrite(path, run, /* notes= */ List.of());
         }
-        String steps = transcript.stopAndGetText();
+        String transcriptText = transcript.stopAndGetText();
         List<Op> ownSteps = List.copyOf(run.ops());
         // The notes start with the lines whose calls have returned an error.
         List<String> notes = new ArrayList<>(lines.linesWithErrno());
@@ -102,12 +107,12 @@ public final class StepFileRunner {
             notes.add("still in progress: " + String.join(", ", unfinished));
         }
 
-        // Free frames start with the highest tag, to expose a design that does not clear it.
+        // Unused frames start with the highest tag, to expose a design that forgets to clear a frame's tags. If the
+        // file stores that same tag, a leftover tag looks correct, so warn the user.
         int staleTag = run.machine().bounds().tags() - 1;
         if (ownSteps.stream().anyMatch(op -> storesTag(op, staleTag))) {
             notes.add("tag " + staleTag + " can hide a stale tag, since unused frames hold it too");
         }
-        // The cleanup finishes all calls, reads every page back and frees it, which can reveal a failure.
         Cleanup.end(run);
         if (run.hasFailed()) {
             return shrinkAndWrite(
@@ -115,12 +120,15 @@ public final class StepFileRunner {
                     run,
                     Wrap.words("", "The steps of " + path + " fail in " + FailureResults.CLEANUP_EXPLANATION));
         }
+        // Run the file's steps once more, so that the user sees what the design prints.
         Run.showOutput(file.bounds(design), design, compare, ownSteps);
         return ModelVerdicts.judge(new Agreed(path.toString(), lines.wrongResult(), lines.linesWithoutEffect(), notes))
-                .withDetail(steps.indent(4));
+                .withDetail(transcriptText.indent(4));
     }
 
+    /** Whether a step has an argument named {@code tag} with this value. */
     private static boolean storesTag(Op op, int tag) {
+        // Raced wraps a step during which another CPU interferes. Unwrap it.
         Op step = Raced.without(op);
         return Ops.kindOf(step).args().stream()
                 .anyMatch(
@@ -130,13 +138,14 @@ public final class StepFileRunner {
     /** Shrinks a failed run, and writes its counterexample. */
     private TestResult shrinkAndWrite(Path path, LiveRun run, List<String> notes) {
         Run failed = run.replayFailure(design);
-        // The shrinker needs a preset. Make one with this file's machine, in which no operation is disabled.
+        // The shrinker needs a preset (a machine with a set of operations). Make one that has this file's machine, and
+        // allows every operation.
         Preset preset = new Preset(
-                String.valueOf(path.getFileName()),
-                path.toString(),
+                /* name= */ String.valueOf(path.getFileName()),
+                /* theme= */ path.toString(),
                 run.machine().bounds(),
-                Preset.MORE,
-                Set.of());
+                /* paths= */ Preset.MORE,
+                /* frozen= */ Set.of());
         Counterexample cex = new RandomFailureShrinker(context.seed(), context.stop())
                 .shrinkWithSameOperationKinds(
                         design, compare, new RandomSearch.FailingRun(preset, failed.ops(), failed.failure()))

@@ -15,11 +15,13 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The stage of pagetwin's self-test that runs the implementation's test suite, up to the first new failure. The suite
- * has parts such as snapshots and large machines, each a list of planned runs. The part for core mm is left out,
- * because the random search of {@code check} has covered it.
+ * Runs the implementation's test suite as a stage of pagetwin's self-test, and holds the result. The stage stops at the
+ * first new failure, which is a failure that the user has not listed as known.
  *
- * @param summary says what has run
+ * <p>The suite has parts, such as snapshots and large machines. To <em>plan</em> a part is to build its list of test
+ * runs. The part for core mm is left out, because the random search of {@code check} has already covered it.
+ *
+ * @param summary a text that lists the parts that have run
  * @param failedRun the run that has failed, or null
  * @param failure that run's failure, or null
  */
@@ -27,7 +29,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@
     /**
      * The result of one planned run.
      *
-     * @param hasRun false if an interrupt came first
+     * @param hasRun false if the user has interrupted the check before this run began
      * @param isNew whether the run has failed, and the failure is not already known
      */
     private record Outcome(boolean hasRun, RandomSearch.@Nullable FailingRun failure, boolean isNew) {}
@@ -35,12 +37,13 @@ record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@
     /**
      * Plans the parts in parallel, and then runs them one after the other.
      *
-     * @param search the random search before the suite. If its budget was small, the suite gets fewer runs of each
-     *     part, spread evenly
+     * @param search the random search that ran before the suite. If it ran only a fraction of its default steps, the
+     *     suite executes the same fraction of each part's runs
      */
     static SuiteCheck run(BudgetedSearch search, int threads, RunContext context) {
         List<SuitePart> parts = List.copyOf(EnumSet.complementOf(EnumSet.of(SuitePart.CORE_MM)));
         context.progress().at("planning the suite", 0, parts.size());
+        // inOrder runs the tasks in parallel, and returns a supplier for the result of each, in the tasks' order.
         List<Supplier<List<PlannedRun>>> plans = WorkerPool.inOrder(
                 threads,
                 parts.size(),
@@ -54,7 +57,10 @@ record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@
             int done = 0;
             // Run in parallel, and start no further run after a new failure.
             List<Supplier<Outcome>> results = WorkerPool.inOrder(
-                    threads, runs.size(), index -> execute(runs.get(index), search, context.stop()), Outcome::isNew);
+                    threads,
+                    runs.size(),
+                    index -> execute(runs.get(index), search, context.stop()),
+                    /* isLast= */ Outcome::isNew);
             for (Supplier<Outcome> result : results) {
                 Outcome outcome = result.get();
                 RandomSearch.FailingRun failure = outcome.failure();
@@ -62,7 +68,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@
                     break;
                 }
                 if (outcome.isNew()) {
-                    return new SuiteCheck(summary.toString(), runs.get(done), failure);
+                    return new SuiteCheck(summary.toString(), /* failedRun= */ runs.get(done), failure);
                 }
                 if (failure != null) {
                     search.addKnown(failure);
@@ -84,11 +90,11 @@ record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@
         return subject(part) + " (" + share + Phrases.count(runsPlanned, "run") + ")";
     }
 
-    /** Picks evenly spaced runs. {@code share} is the fraction to pick, from 0 to 1. */
-    private static List<PlannedRun> pickEvenly(List<PlannedRun> runs, double share) {
-        int count = (int) Math.ceil(share * runs.size());
+    /** Picks a fraction (0 to 1) of the runs, evenly spaced. For example, 0.25 of 12 runs are the runs 0, 4 and 8. */
+    private static List<PlannedRun> pickEvenly(List<PlannedRun> runs, double fraction) {
+        int count = (int) Math.ceil(fraction * runs.size());
         return IntStream.range(0, count)
-                .mapToObj(turn -> runs.get(turn * runs.size() / count))
+                .mapToObj(i -> runs.get(i * runs.size() / count))
                 .toList();
     }
 
@@ -100,7 +106,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@
         return new Outcome(/* hasRun= */ true, failure, /* isNew= */ failure != null && search.isNew(failure));
     }
 
-    /** What a part tests, for a reader who has not seen the implementation. */
+    /** The name of a part in the output, in words that a user understands without knowing the implementation. */
     private static String subject(SuitePart part) {
         return switch (part) {
             case TAG_STORES -> "other stores of tags";

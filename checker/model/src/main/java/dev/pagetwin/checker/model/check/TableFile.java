@@ -26,17 +26,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Writes the file of {@code explore --table}, which has one row for each search, and lets an interrupted command
  * resume.
  *
- * <p>The table is written again after each finished row. A row is too short to rebuild the report from, so the full
- * result is also saved as JSON in the directory {@code FILE.unfinished}. The name of that JSON file is a digest of the
- * code and of the search's parameters, so a later command reuses a result only if neither has changed. The directory is
- * deleted when the command ends without an interrupt.
+ * <p>The table is written again after each search. A row holds too little to rebuild the report, so the full result of
+ * each search is also saved, as a JSON file in the directory {@code FILE.unfinished}. The name of the JSON file is a
+ * digest of the code and of the search's parameters. So a later command reuses a result only if the code and the
+ * parameters are unchanged. The directory is deleted when the command ends without an interrupt.
  */
 final class TableFile {
     private final Path file;
     private final Path savedResultsDirectory;
     private final ExploreTable table;
 
-    /** The digest of pagetwin's and the design's code; null if results cannot be kept. */
+    /** The digest of pagetwin's and the design's code; null if results of this design cannot be reused. */
     private final @Nullable String codeDigest;
 
     private int reusedRows;
@@ -44,7 +44,7 @@ final class TableFile {
     /** The JSON form of a finished search, with the memory and the time that it took. */
     private record Saved(SearchResult outcome, long bytes, long nanos) {}
 
-    /** @param requiresEveryOperation whether every operation that a preset enables must have run */
+    /** @param requiresEveryOperation whether a search must have run every operation that it enables at least once */
     TableFile(Path file, Design design, boolean requiresEveryOperation) {
         this.file = file;
         this.savedResultsDirectory = Path.of(file + ".unfinished");
@@ -53,46 +53,52 @@ final class TableFile {
     }
 
     /**
-     * A digest of pagetwin's code and the design's, or null if results of this design cannot be reused. The results for
-     * C files cannot be reused: their report says which lines ran, and a saved result does not record that.
+     * A digest of pagetwin's code and the design's code, or null if results of this design cannot be reused. For
+     * example, the report for a design in C says which lines have run, and a saved result does not record that.
      */
     private static @Nullable String digestOf(Design design) {
-        List<Path> pagetwin = ClassFiles.locationsOf(Machine.class, Kernel.class, TableFile.class);
-        String loadedCode = design.origin().digest();
-        if (loadedCode != null) {
-            return Digest.of(loadedCode, ClassFiles.digest(pagetwin));
+        // One class each from the specification, the implementation and the checker.
+        List<Path> pagetwinCode = ClassFiles.locationsOf(Machine.class, Kernel.class, TableFile.class);
+        String loadedDesignDigest = design.origin().digest();
+        if (loadedDesignDigest != null) {
+            return Digest.of(loadedDesignDigest, ClassFiles.digest(pagetwinCode));
         }
-        return Designs.ALL.contains(design) ? ClassFiles.digest(pagetwin) : null;
+        // A built-in design is part of pagetwin's code.
+        boolean isBuiltIn = Designs.ALL.contains(design);
+        return isBuiltIn ? ClassFiles.digest(pagetwinCode) : null;
     }
 
     /** The file for the full result of a search, or null if results cannot be reused. */
-    private @Nullable Path savedFile(ExplorationSettings question) {
-        Design design = question.design();
+    private @Nullable Path savedFile(ExplorationSettings settings) {
+        Design design = settings.design();
         String digest = codeDigest;
         if (digest == null) {
             return null;
         }
-        String limits = List.of(question.compare(), question.symmetry(), question.depth(), question.maxStates())
+        String limits = List.of(settings.compare(), settings.symmetry(), settings.depth(), settings.maxStates())
                 .toString();
         String name = Digest.of(
                 digest,
-                question.preset().name(),
-                question.preset().bounds().toString(),
+                settings.preset().name(),
+                settings.preset().bounds().toString(),
                 design == null ? "" : design.name(),
                 limits);
         return savedResultsDirectory.resolve(name + ".json");
     }
 
-    /** Adds and returns the row that an earlier run has finished; null if there is none. */
+    /**
+     * If an earlier command has saved the result of this search, adds that result to the table and returns it.
+     * Otherwise returns null.
+     */
     @Nullable
-    ExplorationResult reuseSavedRow(ExplorationSettings question) {
-        Path source = savedFile(question);
+    ExplorationResult reuseSavedRow(ExplorationSettings settings) {
+        Path source = savedFile(settings);
         Saved saved = source == null || !Files.isRegularFile(source) ? null : read(source);
         if (saved == null) {
             return null;
         }
         ExplorationResult row = new ExplorationResult(
-                question, saved.outcome(), /* failingSteps= */ null, saved.bytes(), saved.nanos());
+                settings, saved.outcome(), /* failingSteps= */ null, saved.bytes(), saved.nanos());
         table.add(row);
         reusedRows++;
         return row;
@@ -111,13 +117,14 @@ final class TableFile {
     /**
      * Adds a new row, and writes the table.
      *
-     * @param presetsNotSearched the presets that have yet to be searched
+     * @param presetsNotSearched the presets (machine configurations) that have yet to be searched
      * @throws BadInput if a file cannot be written
      */
     void add(ExplorationResult row, List<String> presetsNotSearched) {
         table.add(row);
         Path target = savedFile(row.settings());
-        // Only an interrupt or a full heap leaves a search incomplete below its limit of states.
+        // A search is finished if it has visited every state, or has passed its limit on states. Any other search was
+        // cut short by an interrupt or a full heap, so a later command must run it again.
         boolean finished = row.outcome().status() == SearchResult.Status.EXHAUSTED
                 || row.outcome().distinct() > row.settings().maxStates();
         if (target != null && finished && row.failingSteps() == null) {
@@ -143,7 +150,7 @@ final class TableFile {
         }
     }
 
-    /** The report's note on the rows that did not run again. */
+    /** A note for the report on how many rows were reused; empty if no row was. */
     List<String> notes() {
         return reusedRows == 0
                 ? List.of()

@@ -29,7 +29,7 @@ public final class ClassFiles {
         try {
             return Path.of(file.toURI());
         } catch (URISyntaxException e) {
-            // The URL was made without escaping.
+            // The URL has an unescaped character, such as a space, so its path can be used as it is.
             return new File(file.getPath()).toPath();
         }
     }
@@ -48,9 +48,10 @@ public final class ClassFiles {
     }
 
     /**
-     * A digest of the class files in the directories, and of the contents of the jars. The directory
-     * {@code spec-site} of a jar is left out, since it includes a table that a search writes.
+     * A digest of the class files in the directories, and of the contents of the jars. A jar's directory {@code
+     * spec-site} is left out. It includes a table of search results, and new results must not count as changed code.
      *
+     * @param entries the jars and directories of a class path
      * @throws BadInput if an entry cannot be read
      */
     public static String digest(List<Path> entries) {
@@ -74,7 +75,7 @@ public final class ClassFiles {
     }
 
     /**
-     * The files of one kind below a directory, sorted.
+     * The files below a directory whose names end in {@code suffix}, sorted.
      *
      * @throws BadInput if the directory cannot be read
      */

@@ -6,20 +6,29 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * One recorded call in the trace of a step. It is either a call of a <em>hook</em>, which is a method of the design
- * that core mm or the checker calls, or a call of a <em>service</em>, which is a kernel function that a hook calls.
+ * One call that was recorded while a step ran, so that a report can show it. It is one of two kinds:
  *
- * @param name the method
+ * <ul>
+ *   <li>a call of a <em>hook</em>, which is a method of the design that core mm or the checker calls;
+ *   <li>a call of a <em>service</em>, which is a kernel function that a hook calls.
+ * </ul>
+ *
+ * <p>An event on another CPU between two calls is recorded in this form too.
+ *
+ * @param name the method's name; empty for an event on another CPU
  * @param text the call with its arguments and result, such as {@code tagged(pfn=p0) = true}
  * @param operands the pages, addresses and slots that the call is about
- * @param place the file and line of the hook, or of the call of the service; else why there is none
+ * @param place the file and line where the hook is defined, or where the service was called. If there is no such line,
+ *     a text that says why, such as {@link #NOT_IMPLEMENTED}
  * @param byUser whether that place is in the user's code
  * @param threw whether the call ended in an exception
- * @param lostRace whether the call is a {@code compareAndExchange} that found another PTE, and so wrote nothing
- * @param services the services that a hook called
- * @param unrecorded the number of further service calls, as in an endless loop
- * @param changes the fields that a hook changed
- * @param events the number of hardware events that the step had logged when the call returned
+ * @param lostRace whether the call is a {@code compareAndExchange} that did not find the expected PTE, and so wrote
+ *     nothing
+ * @param services the calls of services that this hook made
+ * @param unrecorded how many further calls of services were left out because there were too many, as in an endless loop
+ * @param changes the design's fields that this hook changed
+ * @param events the number of hardware events (such as PTE writes and TLB flushes) that the step had logged when the
+ *     call returned
  */
 public record TracedCall(
         String name,
@@ -43,8 +52,8 @@ public record TracedCall(
      * What a call is about. Objects are named by their symbols, such as {@code p0} or {@code s3}.
      *
      * @param symbols the pages, addresses and slots in the arguments and the result, in that order
-     * @param firstArgument those in the first argument
-     * @param process the letter of the process if the first argument is one, else empty
+     * @param firstArgument the symbols in the first argument
+     * @param process if the first argument is a process, its name, such as {@code A}; otherwise empty
      * @param hasResult whether the call has returned a value or thrown
      */
     public record Operands(Set<String> symbols, Set<String> firstArgument, String process, boolean hasResult) {}
@@ -52,17 +61,17 @@ public record TracedCall(
     /** Something that another CPU does between two calls. */
     public static TracedCall ofOtherCpu(String text, Set<String> symbols) {
         return new TracedCall(
-                "",
+                /* name= */ "",
                 text,
-                new Operands(symbols, Set.of(), "", /* hasResult= */ false),
-                "another CPU",
+                new Operands(symbols, /* firstArgument= */ Set.of(), /* process= */ "", /* hasResult= */ false),
+                /* place= */ "another CPU",
                 /* byUser= */ false,
                 /* threw= */ false,
                 /* lostRace= */ false,
-                List.of(),
-                0,
-                List.of(),
-                0);
+                /* services= */ List.of(),
+                /* unrecorded= */ 0,
+                /* changes= */ List.of(),
+                /* events= */ 0);
     }
 
     /** Hardware makes a PTE young, and perhaps dirty, for an access of another CPU. */
@@ -76,7 +85,10 @@ public record TracedCall(
         return place.equals(NOT_IMPLEMENTED);
     }
 
-    /** Whether the method is void. A missing hook with a result has a default that answers for it. */
+    /**
+     * Whether the method is void. This also works for a hook that the design lacks: unless the hook is void, its
+     * default implementation has returned a value.
+     */
     public boolean returnsNothing() {
         return !operands.hasResult();
     }
@@ -86,7 +98,7 @@ public record TracedCall(
         return place.startsWith(INHERITED);
     }
 
-    /** Whether this is no call, but an event on another CPU. */
+    /** Whether this records an event on another CPU instead of a call. */
     public boolean isOfOtherCpu() {
         return name.isEmpty();
     }

@@ -16,35 +16,41 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * SPARC ADI (Application Data Integrity) tag handling across swap.
+ * Three variants of how SPARC ADI (Application Data Integrity) keeps tags across swap. They come from the review of a
+ * fix on the kernel's mailing list in 2022.
  *
- * @param name the variant: as merged, with its author's proposed fix, or fully fixed
- * @param hooks creates the architecture hooks
- * @param paths creates the core mm code
+ * @param name the name by which users select the variant
+ * @param hooks creates the architecture's code
+ * @param paths creates the core mm code. {@code Paths.REFERENCE} is pagetwin's correct code, and {@code with} replaces
+ *     one of its classes
  */
 public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) implements Design {
     /** The design as merged in 2018, up to Linux 5.17: the swap count leaks if {@code arch_unmap_one()} fails. */
     public static final Design POSTED =
             new AdiDesign("adi", Adi::new, Paths.REFERENCE.with(Reclaim.class, k -> new Reclaim(k) {
                 @Override
-                protected void undoSwapDuplicate(int slot) {}
+                protected void undoSwapDuplicate(int slot) {
+                    // The bug: swap_free() is not called.
+                }
             }));
 
-    /** The design with the fixes that the review calls for. */
+    /** The design with all bugs fixed that the review has pointed out. */
     public static final Design REPAIRED = new AdiDesign("adi-repaired", AdiRepaired::new, Paths.REFERENCE);
 
     /**
      * The design as merged, with the author's proposal from the review: try to clear PG_anon_exclusive before saving
-     * the tags. A failed save does not set the flag again.
+     * the tags, instead of afterwards. If saving the tags then fails, the flag stays cleared.
      */
     public static final Design CHECK_FIRST =
             new AdiDesign("adi-check-first", Adi::new, Paths.REFERENCE.with(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected @Nullable Errno saveAndShare(int mm, int va, long pte, int pfn, int slot, FailNth tagalloc) {
+                    // tryShare clears PG_anon_exclusive, and fails if the page is pinned.
                     if (!tryShare(pfn)) {
                         undoSwapDuplicateForPin(slot);
                         return Errno.EBUSY;
                     }
+                    // save calls arch_unmap_one(). tagalloc says which of its allocations are made to fail.
                     if (!save(mm, va, pte, pfn, slot, tagalloc)) {
                         undoSwapDuplicate(slot);
                         return Errno.ENOMEM;
@@ -53,11 +59,13 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
                 }
             }));
 
+    /** SPARC saves tags when it unmaps a page, and it "scrubs": every zeroed page also gets zero tags. */
     @Override
     public Profile profile(Profile profile) {
         return profile.withTagHandling(SaveAt.UNMAP, /* scrubs= */ true);
     }
 
+    /** Says why a machine with these features cannot be a SPARC, or returns null if it can. */
     @Override
     public @Nullable String skipReason(Bounds bounds) {
         if (!bounds.regions().isEmpty()) {

@@ -18,31 +18,34 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Current arm64 MTE with contpte behind the page table accessors. Unless the bounds say otherwise, a contpte block is
- * as large as the largest folio.
+ * Variants of arm64 contpte, each on top of current MTE. contpte <em>folds</em> a block of PTEs by setting their
+ * contiguous bits, and <em>unfolds</em> it by clearing them. It does so inside the page table accessors, so a variant
+ * mainly replaces the class {@link PageTables}.
  *
- * @param name the variant's name, which seeded bugs keep
- * @param paths creates the core mm code
- * @param cpus the CPUs that the design tells apart
+ * @param name the name by which users select the variant. A copy with a planted bug has the same name
+ * @param paths creates the core mm code, including the page table accessors
+ * @param cpus the CPU models on which the variant is tested. {@code Cpu.STRICTEST} are those that need full
+ *     break-before-make
  */
 public record ContpteDesign(String name, Paths paths, List<Cpu> cpus) implements Design {
     /** contpte as merged: transparent to core mm. */
     public static final ContpteDesign MERGED =
             withPageTables("mte-contpte", k -> new ContpteTables(k.geometry, k.frames, k.arch));
 
-    /** contpte without the flush in a fold or an unfold, where the CPU allows that. */
+    /** contpte that folds and unfolds without a TLB flush, if the CPU supports break-before-make level 3 (BBML3). */
     public static final ContpteDesign BBML3 = new ContpteDesign(
             "contpte-bbml3",
             Paths.REFERENCE.with(PageTables.class, k -> new ContpteBbml3(k.geometry, k.frames, k.arch)),
             Cpu.ALL);
 
-    /** Version 2 of the contpte patch series. */
+    /** Version 2 of the contpte patch series. When a process exits, it clears PTEs without unfolding their block. */
     public static final ContpteDesign V2 = withPageTables(
                     "contpte-v2", k -> new ContpteV2(k.geometry, k.frames, k.arch))
             .with(Zap.class, k -> new Zap(k) {
                 @Override
                 protected long clear(int mm, @VpnNo int va, ZapReason reason) {
                     if (reason == ZapReason.EXIT && k.mms.tables() instanceof ContpteV2 tables) {
+                        // ptep_get_and_clear_full(), with "full" set.
                         return tables.clearFull(mm, va);
                     }
                     return super.clear(mm, va, reason);
@@ -57,17 +60,23 @@ public record ContpteDesign(String name, Paths paths, List<Cpu> cpus) implements
         return new ContpteDesign(name, Paths.REFERENCE.with(PageTables.class, tables), Cpu.STRICTEST);
     }
 
-    /** A copy with one kernel component replaced. */
+    /** A copy in which the kernel's class {@code part} is replaced by the object that {@code other} creates. */
     public <P extends Object> ContpteDesign with(Class<P> part, Function<Core, ? extends P> other) {
         return new ContpteDesign(name, paths.with(part, other), cpus);
     }
 
-    /** The contiguous bits are extra state. */
+    /**
+     * False. True would promise that the design has no state but the saved tags of each swap slot, and this design also
+     * has the contiguous bits.
+     */
     @Override
     public boolean savesTagsBySlot() {
         return false;
     }
 
+    /**
+     * Boots with contpte enabled. If the machine's sizes give no block size, a block is as large as the largest folio.
+     */
     @Override
     public Kernel boot(Bounds bounds) {
         return Reference.boot(bounds.withCont(bounds.contPtes()), Reference.hooks(bounds.profile()), paths);

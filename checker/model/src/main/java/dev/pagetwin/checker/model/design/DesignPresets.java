@@ -16,13 +16,12 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Adapts presets to the design under test. A <i>design</i> is a scheme for managing memory tags. A <i>preset</i> is a
- * named machine configuration with a set of operations. Its <i>bounds</i> are the machine's sizes, such as the number
- * of pages, of tag values and of data values.
+ * Adapts presets to the design under test. A <i>preset</i> is a named machine configuration with a set of operations.
+ * The preset's <i>bounds</i> are the machine's sizes, such as the number of pages, of tag values and of data values.
  *
  * <p>Most presets have pages of one granule (the 16 bytes that share a tag), and only the tags 0 and 1. That is enough
- * for the reference implementation, pagetwin's own design, which only copies tags. Another design may pack or compress
- * them, so it is also tested with all 16 tag values and with several granules.
+ * for the <i>reference</i>, pagetwin's own design, which only copies tags. Another design may pack or compress tags, so
+ * it is also tested with all 16 tag values and with several granules.
  */
 public final class DesignPresets {
     private static final int TAG_VALUES = 16;
@@ -46,9 +45,9 @@ public final class DesignPresets {
     }
 
     /**
-     * The presets that apply to the design: their machines have no feature or size that the design does not support.
+     * The presets that apply to the design, which means that the design supports their features and sizes.
      *
-     * @throws BadInput if none does
+     * @throws BadInput if no preset applies
      */
     public static List<Preset> supportedBy(List<Preset> presets, Design design) {
         List<Preset> supported =
@@ -71,8 +70,8 @@ public final class DesignPresets {
         long adaptedPresets = supportedBy(presets, design).stream()
                 .filter(preset -> !withProfileOfDesign(preset, design).equals(preset))
                 .count();
-        // CPU models differ only for contpte. A preset "runs on any CPU" if it has contpte and has not chosen a model.
-        // onEachCpu() repeats that preset for each model.
+        // CPU models differ only in how they treat contpte. runsOnAnyCpu() is true for a preset that has contpte and
+        // leaves the CPU model open. Such a preset is run once for each of the design's CPU models.
         if (design.cpus().size() > 1 && presets.stream().anyMatch(Preset::runsOnAnyCpu)) {
             String levels = design.cpus().equals(Cpu.ALL)
                     ? "at each level of break-before-make"
@@ -107,7 +106,7 @@ public final class DesignPresets {
         return byReason;
     }
 
-    /** One line for each reason to skip presets, which names the first of those presets. */
+    /** One line for each reason to skip presets. The line names the first two presets that are skipped for it. */
     private static List<String> skipLines(List<Preset> presets, Design design) {
         List<String> lines = new ArrayList<>();
         skippedByReason(presets, design)
@@ -116,14 +115,15 @@ public final class DesignPresets {
     }
 
     /**
-     * The variants of a preset among which random runs choose. For the reference, and for a preset that is large or has
-     * no tags, there is only one. Otherwise there are four:
+     * The variants of a preset among which random runs choose. There is only one variant if the design is the
+     * reference, or if the preset is large or has no tags. Otherwise there are four:
      *
      * <ol>
-     *   <li>all tag values in a few granules, to test their order;
-     *   <li>the preset as it is, whose few tag values make it likely that two pages have equal tags;
-     *   <li>all tag values in the preset's own granules, usually one, so that a page has one tag throughout;
-     *   <li>pages of the real size, to test how the design packs or compresses tags.
+     *   <li>All 16 tag values, and a few granules per page. This tests the order of the tags within a page.
+     *   <li>The preset's own tag values. They are few, so two pages often have equal tags.
+     *   <li>All 16 tag values, and the preset's own number of granules. That is usually one, so a page has one tag
+     *       throughout.
+     *   <li>Pages of the real size. This tests how the design packs or compresses tags.
      * </ol>
      */
     public static List<Preset> forRandomRuns(Preset preset, Design design) {
@@ -146,7 +146,10 @@ public final class DesignPresets {
         return List.of(severalGranules, adapted, uniformPages, realPages);
     }
 
-    /** Returns each preset and, if the CPU model matters in it, a copy for each of the design's other CPU models. */
+    /**
+     * Returns the presets, with added copies for other CPU models. A preset that has contpte and leaves the CPU model
+     * open is followed by one copy for each of the design's other models.
+     */
     public static List<Preset> onEachCpu(List<Preset> presets, Design design) {
         List<Preset> expanded = new ArrayList<>();
         for (Preset preset : presets) {
@@ -160,26 +163,30 @@ public final class DesignPresets {
     }
 
     /**
-     * The preset with every operation, with all tag values, and with room for one more process and one more large
-     * folio: in memory, in the address space and on each swap device. The shmem file gets twice as many pages.
+     * Returns a larger variant of the preset, which has every operation and all tag values. It has one more process.
+     * Its memory, its address spaces and each swap device have room for one more large folio. Its shmem file has twice
+     * as many pages.
      */
     public static Preset widened(Preset preset) {
         Bounds bounds =
                 withAllTags(preset, /* minGranules= */ 1, /* minData= */ 2).bounds();
         int folioPages = 1 << bounds.order();
+        // The bounds count the shmem file's pages (offsets), the processes (mms) and the virtual pages (vas).
         Bounds wider = bounds.withOffsets(2 * bounds.offsets())
                 .withPages(bounds.pages() + folioPages)
                 .withSizes(
                         Math.min(Bounds.MAX_MMS, bounds.mms() + 1),
                         bounds.vas() + folioPages,
                         bounds.slots() + bounds.devices() * folioPages);
+        // Enable all optional groups of operations, and disable no single operation.
         return new Preset(preset.name(), preset.theme(), wider, /* paths= */ Preset.MORE, /* frozen= */ Set.of());
     }
 
     /**
-     * The variant of a preset for an exhaustive search. The preset stores tag 0 or 1 to the single granule of a page.
-     * The variant has several granules, and stores tag 0 or 15 to the last granule. It thus tests all four bits of a
-     * tag, and still has no more states than the preset.
+     * The variant of a preset for an exhaustive search. In a typical preset, a program stores tag 0 or 1 to the only
+     * granule of a page. In the variant, a page has several granules, and a program stores tag 0 or 15 to the last
+     * granule. That tests all four bits of a tag. There are still only two values to store, so the variant has no more
+     * states than the preset.
      */
     public static Preset forExhaustiveSearch(Preset preset, Design design) {
         Preset adapted = withProfileOfDesign(preset, design);

@@ -62,7 +62,10 @@ public final class Designs {
         return ALL.stream().filter(d -> d.name().equals(name)).findFirst().orElse(null);
     }
 
-    /** How a design is judged by default: the reference must equal the specification, and any other must refine it. */
+    /**
+     * What is compared by default. The reference must have exactly the specification's state ({@code STATE}). Any other
+     * design must only keep the guarantees, such as that no tag is lost ({@code REFINEMENT}).
+     */
     public static Compare defaultComparison(Design design) {
         return design == reference() ? Compare.STATE : Compare.REFINEMENT;
     }

@@ -16,37 +16,45 @@ import java.util.function.Supplier;
 /**
  * The original 2020 arm64 MTE swap patch series, and the variants discussed in its review.
  *
- * @param hooks creates the architecture hooks
- * @param paths creates the core mm code
+ * @param name the name by which users select the variant
+ * @param hooks creates the architecture's code
+ * @param paths creates the core mm code. {@code Paths.REFERENCE} is pagetwin's correct code
  */
 public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths) implements Design {
     /** The design as posted, in a kernel that sets the PTE before {@code swap_free()}. */
     public static final Design POSTED = new Mte2020Design("mte-2020", Mte2020::new, Paths.REFERENCE);
 
-    /** The design as posted, but sets PG_mte_tagged after writing the tags, so that this bug does not mask others. */
+    /**
+     * The posted design has a bug: it sets PG_mte_tagged before it writes the tags. This variant fixes only that bug,
+     * which would otherwise hide the other bugs.
+     */
     public static final Design FLAG_LAST = new Mte2020Design("mte-2020-flag-last", FlagLast::new, Paths.REFERENCE);
 
-    /** The design as posted, but sets PG_mte_tagged last, restores tags only once, and clears them under a lock. */
+    /** Like {@link #FLAG_LAST}, but also restores a page's tags only once, and clears them under a lock. */
     public static final Design FIXED = new Mte2020Design("mte-2020-fixed", RestoredOnce::new, Paths.REFERENCE);
 
-    /** The design as in Linux 6.1.20 to 6.1.51: tags are restored once, but the swap slot is freed first. */
+    /**
+     * The design as in Linux 6.1.20 to 6.1.51. It is like {@link #FIXED}, but a swap-in frees the swap slot before it
+     * sets the PTE.
+     */
     public static final Design IMPLICIT =
             new Mte2020Design("mte-implicit", RestoredOnce::new, Paths.REFERENCE.with(SwapIn.class, FreedFirst::new));
 
-    /** Restores tags while the page is in the swap cache. */
+    /** Restores a page's tags as soon as the page is read into the swap cache, and frees the saved copy. */
     public static final Design CACHED = new Mte2020Design("mte-cached", MteCached::new, Paths.REFERENCE);
 
-    /** Like {@link #CACHED}, without a hook for clean pages dropped from the swap cache. */
+    /** Like {@link #CACHED}, but does not save the tags again when a clean page is dropped from the swap cache. */
     public static final Design CACHED_ONLY = new Mte2020Design("mte-cached-unhooked", Unhooked::new, Paths.REFERENCE);
 
+    /** Tags are saved at writeback. The design does not "scrub": a zeroed page gets zero tags only in a tagged VMA. */
     @Override
     public Profile profile(Profile profile) {
         return profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }
 
     /**
-     * False, because a page in the swap cache may get its tags before it is mapped. The design thus has more state than
-     * the saved tags of each slot.
+     * False. True would promise that the design has no state but the saved tags of each swap slot. Here a page in the
+     * swap cache may also get its tags before it is mapped.
      */
     @Override
     public boolean savesTagsBySlot() {
@@ -61,8 +69,8 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
     /** Writes the tags first, and sets PG_mte_tagged afterwards. */
     private static class FlagLast extends Mte2020 {
         @Override
-        protected void flag(int pfn, Runnable tags) {
-            tags.run();
+        protected void flag(int pfn, Runnable writeTags) {
+            writeTags.run();
             env().setTagged(pfn);
         }
     }
@@ -93,14 +101,14 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
             restore(slot, pfn, bypass);
             swapFree(slot);
             if (bypass) {
-                // Release the slot, which a swap-in that bypasses the swap cache has reserved.
+                // A swap-in that bypasses the swap cache has reserved the slot. Release that reservation.
                 unclaim(slot);
             }
             install(mm, va, slot, pfn, writable);
         }
     }
 
-    /** Ignores that a clean page is dropped from the swap cache. */
+    /** Does nothing when a clean page is dropped from the swap cache, where its superclass saves the tags again. */
     private static final class Unhooked extends MteCached {
         @Override
         public void swapCacheDropped(int pfn, int slot) {}

@@ -11,8 +11,13 @@ import java.util.stream.Stream;
 
 /**
  * Finds presets by the names that users give on the command line or in a test. A preset is a small machine
- * configuration with a set of operations. A name may be that of one preset, of a family of presets, or a list of
- * features such as {@code swap+fork}.
+ * configuration with a set of operations. There are three kinds of name:
+ *
+ * <ul>
+ *   <li>a single preset, such as {@code tiny-swap};
+ *   <li>a <em>family</em>, such as {@code tiny}, which is all presets that have this word before the dash;
+ *   <li>a list of features, such as {@code swap+fork}.
+ * </ul>
  */
 public final class PresetSelection {
     private PresetSelection() {}
@@ -21,15 +26,17 @@ public final class PresetSelection {
      * The preset with this name.
      *
      * @param optionName the option or parameter, for the error message
-     * @throws BadInput if there is none
+     * @throws BadInput if no preset has this name
      */
     public static Preset presetNamed(String optionName, String name) {
         Preset preset = Presets.named(name);
         if (preset != null) {
             return preset;
         }
-        // A widened preset is a larger variant of another one, which the messages call its twin.
+        // The name is unknown. Find out what kind of name it is, to give the most helpful error.
+        // A prefix, as in wide-3mms-swap+fork, asks for a larger variant of a preset. Messages call that its "twin".
         boolean namesWidenedPreset = Widening.in(name) != null;
+        // A suffix that begins with @ also asks for a variant, for example with another CPU model.
         boolean isFeatureList = name.contains("+") && !name.contains("@") && !namesWidenedPreset;
         if (isFeatureList) {
             return ofFeatures(optionName, name);
@@ -43,25 +50,27 @@ public final class PresetSelection {
     }
 
     /**
-     * Expands names of presets and families; no names mean {@link Presets#forRandomTests}.
+     * The presets for these names of presets and families, without duplicates. If the list is empty, returns the
+     * default presets of random tests.
      *
      * @throws BadInput if a name is unknown
      */
     public static List<Preset> expandNames(String optionName, List<String> names) {
+        if (names.isEmpty()) {
+            return Presets.forRandomTests();
+        }
         List<Preset> presets = new ArrayList<>();
         for (String name : names) {
             List<Preset> family = Presets.family(name);
             presets.addAll(family.isEmpty() ? List.of(presetNamed(optionName, name)) : family);
         }
-        return names.isEmpty()
-                ? Presets.forRandomTests()
-                : presets.stream().distinct().toList();
+        return presets.stream().distinct().toList();
     }
 
     /**
-     * The preset of features that are separated by commas or plus signs.
+     * Builds the preset for a list of features, which are separated by commas or plus signs.
      *
-     * @throws BadInput if one is unknown, or two are incompatible
+     * @throws BadInput if a feature is unknown, or two features are incompatible
      */
     public static Preset ofFeatures(String optionName, String list) {
         List<String> features =

@@ -20,29 +20,36 @@ import dev.pagetwin.spec.tagstorage.Region;
 import java.util.function.Function;
 
 /**
- * pagetwin's reference design: arm64 MTE as in current Linux. Other instances are variants with one part replaced, such
- * as the seeded (deliberately planted) bugs. The {@link Profile} of the machine selects whether tags are saved at
- * writeback or at unmap. The static methods boot model kernels for all other designs too.
+ * pagetwin's reference design, {@link #MTE}: arm64 MTE as in current Linux. Other instances are variants with one part
+ * replaced, such as the seeded (deliberately planted) bugs. The static methods boot a model kernel, and all other
+ * designs use them too.
  *
- * @param name the design's name, which seeded bugs keep
- * @param hooks creates the architecture hooks
+ * <p>A machine is described by its {@link Bounds} (its sizes) and its {@link Profile} (settings, such as whether tags
+ * are saved at writeback or at unmap).
+ *
+ * @param name the design's name. A copy with a seeded bug has the same name
+ * @param hooks creates the architecture's code for a profile
  * @param paths creates the core mm code
  */
 public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths paths) implements Design {
     /** The design that agrees with the specification. */
     public static final Reference MTE = new Reference("mte", Reference::hooks, Paths.REFERENCE);
 
-    /** A copy with one kernel component replaced. */
+    /** A copy in which the kernel's class {@code part} is replaced by the object that {@code other} creates. */
     public <P extends Object> Reference with(Class<P> part, Function<Core, ? extends P> other) {
         return new Reference(name, hooks, paths.with(part, other));
     }
 
+    /** Whether this variant has its own code for dynamic tag storage, which lends the RAM for tags to programs. */
     @Override
     public boolean managesTagStorage() {
         return paths.replaces(TagStorage.class) || paths.replaces(Storage.class);
     }
 
-    /** True only with unchanged core mm code. A replaced part may depend on a page's position in its block. */
+    /**
+     * Whether a search may treat pages as interchangeable if their tags lie in the same block of dynamic tag storage.
+     * This is known only of the unchanged core mm code. A replaced class may depend on a page's position in its block.
+     */
     @Override
     public boolean treatsPagesOfBlockAlike() {
         return paths.isReference();
@@ -53,7 +60,10 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
         return boot(bounds, hooks.apply(bounds.profile()), paths);
     }
 
-    /** The reference's architecture hooks for a swap configuration. */
+    /**
+     * The reference's architecture code for a profile. If the profile says "scrub", every zeroed page gets zero tags,
+     * and not only a page of a tagged VMA.
+     */
     public static ArchHooks hooks(Profile profile) {
         return switch (profile.save()) {
             case WRITEBACK -> profile.scrub() ? new MteScrubbing() : new MteSwapTags();
@@ -64,6 +74,7 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
     /** Boots a model kernel with these architecture hooks and this core mm code. */
     public static Kernel boot(Bounds bounds, ArchHooks hooks, Paths paths) {
         Profile profile = bounds.profile();
+        // Tuning is the implementation's own type for the profile's settings.
         Tuning tuning = new Tuning(
                 profile.slotCache(),
                 profile.device() == Device.SYNC,
@@ -74,8 +85,8 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
     }
 
     /**
-     * Like {@link #boot(Bounds, ArchHooks, Paths)}, but every frame starts with the highest tag in place of 0. This
-     * exposes a user's design that relies on zero tags in a frame's first use.
+     * Like {@link #boot(Bounds, ArchHooks, Paths)}, but every frame starts with the highest tag instead of 0. This
+     * exposes a user's design that expects a frame to have zero tags when it is first used.
      */
     public static Kernel bootWithStaleTags(Bounds bounds, ArchHooks hooks, Paths paths) {
         Kernel kernel = boot(bounds, hooks, paths);
@@ -83,11 +94,12 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
         return kernel;
     }
 
-    /** The region in the implementation's type. */
+    /** Converts a region of dynamic tag storage from the specification's type to the implementation's. */
     public static TagRegion region(Region r) {
         return new TagRegion(r.memStart(), r.memPages(), r.tagStart(), r.tagPages(), r.blockPages(), r.ratio());
     }
 
+    /** Converts the machine's sizes from the specification's type to the implementation's. */
     public static Geometry geometry(Bounds bounds) {
         return new Geometry(
                 bounds.mms(),

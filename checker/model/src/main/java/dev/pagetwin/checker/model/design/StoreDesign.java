@@ -18,10 +18,13 @@ import dev.pagetwin.spec.Profile.SaveAt;
 import java.util.function.Function;
 
 /**
- * Current arm64 MTE with an alternative store for saved tags.
+ * Variants of current arm64 MTE that differ in where they keep the tags of swapped-out pages.
  *
- * @param canSaveAtUnmap whether it can also save tags at unmap time, where it must not sleep
- * @param hooks creates the architecture hooks
+ * @param name the name by which users select the variant
+ * @param canSaveAtUnmap whether the variant can save tags when a page is unmapped, where it must not sleep. All
+ *     variants can save them at writeback
+ * @param hooks creates the architecture's code for a {@link Profile}. The profile says when tags are saved, and whether
+ *     the kernel "scrubs", which means that it gives every zeroed page zero tags
  */
 public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile, ArchHooks> hooks) implements Design {
     /** Keeps saved tags in a dedicated slab cache. */
@@ -50,10 +53,11 @@ public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile,
     public static final Design WITH_DATA =
             new StoreDesign("mte-with-data", /* canSaveAtUnmap= */ false, profile -> new MteWithData());
 
-    /** Keeps a page with one tag throughout without an allocation. */
+    /** If all tags of a page are equal, saves just that one tag, which needs no allocation. */
     public static final Design INLINE =
             new StoreDesign("mte-inline", /* canSaveAtUnmap= */ false, profile -> new MteInline());
 
+    /** The closest profile that this variant supports. */
     @Override
     public Profile profile(Profile profile) {
         return canSaveAtUnmap && profile.save() == SaveAt.UNMAP
@@ -61,11 +65,13 @@ public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile,
                 : profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }
 
+    /** True: these variants replace only the architecture's code, and no core mm code. */
     @Override
     public boolean hasOnlyHooks() {
         return true;
     }
 
+    /** True: these variants do not care where a page's tags lie within a block of dynamic tag storage. */
     @Override
     public boolean treatsPagesOfBlockAlike() {
         return true;

@@ -13,13 +13,17 @@ import dev.pagetwin.spec.id.Rejection;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The arm64 MTE tag storage reuse patch series. Behaves like the reference unless the bounds define tag storage
- * regions.
+ * Two versions of the arm64 patch series "tag storage reuse", which lends the RAM that is reserved for MTE tags to
+ * programs. Before a page can have tags, the kernel must <em>reserve</em> (take back) the block of that RAM which holds
+ * the page's tags.
+ *
+ * <p>Each version is pagetwin's correct design, {@link Reference}, with a few classes replaced. The replacements matter
+ * only on a machine that has such lendable RAM.
  */
 public final class TagStorageDesign {
     /**
-     * Version 2 of the series. A page fault on a pinned block retries forever; a reservation interrupted by a signal
-     * reports success; tag storage pages are mapped like any other; and ptrace does not reserve tag storage.
+     * Version 2 of the series. It reserves blocks as {@link TagStorageV2} does, has the three bugs of {@code StorageV2}
+     * below, and has a bug in ptrace.
      */
     public static final Design V2 = new Reference(
             "tagstorage-v2",
@@ -30,6 +34,7 @@ public final class TagStorageDesign {
                     .with(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected @Nullable Rejection hasTagStorage(long pte) {
+                            // The bug: ptrace accesses tags without reserving their storage. Null means "go ahead".
                             return null;
                         }
                     }));
@@ -42,19 +47,19 @@ public final class TagStorageDesign {
 
     private TagStorageDesign() {}
 
-    /** The page fault path of version 2, with three of its bugs. */
+    /** The page fault path of version 2. Each override is one of its bugs. */
     private static final class StorageV2 extends Storage {
         StorageV2(Core k) {
             super(k);
         }
 
-        /** A page fault on a pinned block retries forever. */
+        /** If the block to reserve holds a pinned page, the page fault retries forever. */
         @Override
         protected boolean shouldRetry(int tries) {
             return true;
         }
 
-        /** A page of tag storage is mapped as if it had tag storage itself. */
+        /** A page of the lent RAM cannot have tags itself, but is mapped as if it could. */
         @Override
         protected boolean hasTagStorage(@PfnNo int pfn) {
             return super.hasTagStorage(pfn) || k.storage.isStorage(pfn);

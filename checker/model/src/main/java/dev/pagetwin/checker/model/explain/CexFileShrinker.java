@@ -16,15 +16,17 @@ import java.util.Set;
 /**
  * Shrinks a counterexample that was read from a file, for the command {@code shrink}. The command first calls
  * {@link #shrink}. If the steps have changed, it then calls {@link #withRecomputedHarm}, because the file's
- * <em>harm</em> (the effect that user space sees, such as lost tags) belongs to the old steps.
+ * <em>harm</em> (the effect that user space sees, such as lost tags) belongs to the old steps. A counterexample's
+ * {@link End} holds the harm, and any further steps that lead from the failure to the harm.
  */
 public final class CexFileShrinker {
     private CexFileShrinker() {}
 
     /** Shrinks a counterexample until done or cancelled. Returns the same object if nothing changes. */
     public static Counterexample shrink(Counterexample cex, Design design, Stop stop) {
-        // Take the failure's identity from a replay and not from the file. An earlier version of the checker may have
-        // written the file, without all properties that its steps break now.
+        // The identity describes the failure that the shrunk steps must still have. Take it from a replay, and not from
+        // the file. An older pagetwin may have written the file, and missed some of the properties that the steps
+        // break.
         Run replay = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
         FailureIdentity identity = FailureIdentity.of(CounterexampleDrafts.requireFailure(replay.divergence(), design));
         MinimisedRun minimised =
@@ -39,22 +41,23 @@ public final class CexFileShrinker {
     }
 
     /**
-     * Recomputes the user-visible effect of a counterexample whose steps have changed. First tries the steps that led
-     * to the effect in {@code before}, the counterexample as it was before the change.
+     * Finds the harm of a counterexample whose steps have changed. First tries the further steps that led to the harm
+     * before the change.
+     *
+     * @param before the counterexample as it was before the change
      */
     public static Counterexample withRecomputedHarm(
             Counterexample changed, Counterexample before, Design design, Stop stop) {
-        End old = before.end();
-        List<Op> oldStepsToHarm = old == null
+        End oldEnd = before.end();
+        List<Op> oldStepsToHarm = oldEnd == null
                 ? List.of()
-                : old.steps().stream().map(Counterexample.Step::op).toList();
-        // This is null if the old steps no longer lead to any harm.
+                : oldEnd.steps().stream().map(Counterexample.Step::op).toList();
         End end = End.afterFurtherSteps(changed, design, oldStepsToHarm);
         if (end != null) {
             return changed.withEnd(end);
         }
-        // The old steps show no harm any more, so search for new ones.
-        // Preset.MORE lists all optional groups of operations, and the empty set disables none of them.
+        // The old steps no longer lead to any harm, so search for new steps. The search needs a preset (a machine with
+        // a set of operations). Preset.MORE enables all optional groups of operations, and the empty set disables none.
         Preset withAllOperations =
                 new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
         return HarmSearch.withHarm(

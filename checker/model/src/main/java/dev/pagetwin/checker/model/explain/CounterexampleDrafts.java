@@ -27,10 +27,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The building blocks with which the classes of this package make a {@link Counterexample} of a failing run. A
- * <em>draft</em> is a counterexample that has its steps, and still lacks its final name, its description, or its
- * <em>harm</em> (the effect that user space sees, such as lost tags). {@link End} holds the harm and the further steps
- * that lead to it.
+ * Helper methods that turn a failing run into a {@link Counterexample}. A <em>draft</em> is a counterexample that has
+ * its steps, but still lacks its final name, its description or its harm. The <em>harm</em> is the effect that user
+ * space sees, such as lost tags. {@link End} holds the harm and the further steps that lead to it.
  *
  * <p>The <em>design</em> is the implementation under test, and a <em>preset</em> is a machine size with a set of
  * allowed operations.
@@ -42,26 +41,33 @@ public final class CounterexampleDrafts {
     /** A drafted description leaves the counterexample's root cause empty. */
     static final String NO_ROOT_CAUSE = "";
 
-    /** The id of a counterexample until {@code withIdFromSteps()} derives an id, or it gets a bug's id. */
+    /** The id of a draft. It is later replaced by an id that is derived from the steps, or by a seeded bug's id. */
     static final String UNNAMED = "unnamed";
 
-    /** Minimum step budget for finding a user-visible effect: one or two seconds. */
+    /** The search for the harm may always try at least this many steps, which take one or two seconds. */
     static final long MIN_STEPS_FOR_HARM = 20_000;
 
     private CounterexampleDrafts() {}
 
     /**
-     * Describes a failing run whose steps the user has chosen, and keeps them all. {@code bug} is null unless the bug
-     * is seeded.
+     * Makes a counterexample of a failing run whose steps the user has chosen. The run is not shrunk.
      *
-     * @throws ReferenceBug if the reference implementation fails the same steps
+     * @param bug the id of the seeded (deliberately planted) bug that the design has, or null
+     * @throws ReferenceBug if pagetwin's own implementation fails the same steps
      */
     public static Counterexample ofHandChosenSteps(
             Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
         ReferenceBug.throwIfReferenceFailsToo(bounds, design, run.ops());
         Minimal minimal = new Minimal(run.ops().size(), /* from= */ null, Minimal.Claim.BY_HAND);
         Counterexample draft = Counterexample.ofFailingRun(
-                UNNAMED, DesignField.of(design), "by-hand", bounds, compare, run, minimal, "pagetwin show --serve");
+                /* id= */ UNNAMED,
+                DesignField.of(design),
+                /* preset= */ "by-hand",
+                bounds,
+                compare,
+                run,
+                minimal,
+                /* source= */ "pagetwin show --serve");
         End end = End.atFailingStep(draft, design);
         SeededBug seeded = bug == null ? null : SeededBugs.named(bug);
         String title = seeded == null ? draft.title() : seeded.title();
@@ -90,16 +96,17 @@ public final class CounterexampleDrafts {
 
     /** Gives a counterexample the id and the title of its seeded bug. */
     static Counterexample withNameOfBug(SeededBug bug, Counterexample draft) {
-        // Replay looks the bug up by id. A bug outside the catalogue is replayed on its design alone.
+        // The command replay looks up a file's bug in the catalogue of seeded bugs. So name the bug only if it is
+        // listed there. A file that names no bug is replayed on the design that it names.
         boolean isInCatalogue = SeededBugs.named(bug.id()) != null;
         Counterexample linked = isInCatalogue ? draft.withBug(bug.id()) : draft;
         return linked.withIdAndTitle(bug.id(), bug.title());
     }
 
     /**
-     * The name of a preset in a counterexample file. A preset that combines features, such as {@code swap+fork}, keeps
-     * its name without the suffixes that begin with {@code @}. Any other name, or a name that is too long, is put in
-     * kebab case and cut.
+     * The name of a preset in a counterexample file. If the preset combines features, only its suffixes are removed:
+     * {@code swap+fork@...} becomes {@code swap+fork}. Any other name, or a name that is too long, is put in kebab case
+     * and truncated.
      */
     static String presetName(Preset preset) {
         String withoutSuffixes = preset.name().replaceFirst("@.*", "");
@@ -111,8 +118,10 @@ public final class CounterexampleDrafts {
     }
 
     /**
-     * Shrinks the steps, and keeps the machine's size. The shrinker may substitute any operation. If the given steps do
-     * not fail again, this throws, because the design is then not deterministic.
+     * Shrinks the steps, and keeps the machine's size. The shrinker may replace a step by a step of any other kind. If
+     * the given steps do not fail again, the design is not deterministic, and this method throws.
+     *
+     * @param identity the failure that the shrunk steps must still have
      */
     static MinimisedRun minimise(
             Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity identity, Stop stop) {
@@ -131,14 +140,14 @@ public final class CounterexampleDrafts {
     static Minimal lengthClaim(MinimisedRun minimised, int lengthBefore) {
         Minimal.Claim claim = minimised.ranOutOfBudget() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
         int steps = minimised.ops().size();
-        // A run can grow, because the shrinker may replace a rare call by several steps of munmap or exit. In that case
-        // the original length is left out.
+        // Shrinking can make a run longer, because it may replace a rare call by several steps of munmap or exit. The
+        // counterexample then does not record its original length.
         return new Minimal(steps, lengthBefore < steps ? null : lengthBefore, claim);
     }
 
     /**
-     * Returns the failure of a replay. If there is none, the design does not behave the same way twice, and this
-     * throws.
+     * Returns {@code replayed}, the failure that was found when failing steps were run again. If that is null, the
+     * design is not deterministic, and this method throws.
      */
     static Divergence requireFailure(@Nullable Divergence replayed, Design design) {
         if (replayed == null) {

@@ -16,7 +16,7 @@ final class DescriptionDraft {
     /** Maximum line width. */
     private static final int WIDTH = 96;
 
-    /** A longer run is described by its {@link #LAST_STEPS} alone. */
+    /** If a run has more steps than this, only its last {@link #LAST_STEPS} steps are described. */
     private static final int MAX_STEPS = 40;
 
     private static final int LAST_STEPS = 8;
@@ -24,8 +24,10 @@ final class DescriptionDraft {
     private DescriptionDraft() {}
 
     /**
-     * Describes the steps of a failing run and, if {@code end} is given, the further steps that lead to an effect on
-     * user space. The last line then states that effect.
+     * Describes the steps of a failing run.
+     *
+     * @param end the failure's effect on user space, with the further steps that lead to it. If it is not null, those
+     *     steps are described too, and the last line states the effect
      */
     static List<String> describe(List<Step> steps, @Nullable End end) {
         List<String> lines = new ArrayList<>();
@@ -54,6 +56,9 @@ final class DescriptionDraft {
         return Wrap.pieces("", phrases, " ", WIDTH);
     }
 
+    /**
+     * The clause for one step. A step "fails" if it returns an errno, and is "rejected" if its precondition is false.
+     */
     private static String phrase(Op op, Result result) {
         String text = OpText.phrase(op);
         if (result instanceof Result.Failed) {

@@ -37,17 +37,20 @@ public final class ExhaustiveTraceSimplifier {
     private ExhaustiveTraceSimplifier() {}
 
     /**
-     * Builds a simplified counterexample from a shortest trace of the exhaustive search. {@code bug} is null unless the
-     * bug is seeded.
+     * Builds a simplified counterexample from a shortest trace of the exhaustive search.
      *
+     * @param compare what is compared after each step. {@code PROGRESS} means that the trace ends in a state from which
+     *     a call cannot finish, or in which memory has leaked. This class calls both a deadlock
+     * @param bug the seeded (deliberately planted) bug that the search was looking for, or null
      * @throws Unsupported if the trace does not fail when it is replayed from boot
      */
     public static Counterexample toCounterexample(
             Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
-        // This throws if the reference implementation fails the same steps.
+        // This throws if pagetwin's own implementation fails the same steps, since the design is then not to blame.
         ReferenceBug.throwIfReferenceFailsToo(preset.bounds(), design, ops);
-        // The simplified run must still violate the seeded bug's property. That cannot be asked of a bug that is
-        // compared by results alone, because that comparison checks no properties.
+        // A seeded bug names the property (such as an invariant) that it breaks, and the simplified run must still
+        // break it. The exception is Compare.RESULTS, which compares only the results of steps and checks no
+        // properties.
         List<String> mustBreak = List.of();
         if (bug != null && bug.compare() != Compare.RESULTS) {
             mustBreak = bug.propertiesToBreak();
@@ -64,8 +67,8 @@ public final class ExhaustiveTraceSimplifier {
     }
 
     /**
-     * Shrinks and describes a trace that ends in a deadlock. An earlier state of the trace may already be deadlocked,
-     * so this trace need not be the shortest.
+     * Shrinks and describes a trace that ends in a deadlock. Unlike other traces, this trace may get shorter, because
+     * one of its earlier states may already be deadlocked.
      */
     private static Counterexample draftOfDeadlock(Design design, Preset preset, List<Op> ops) {
         Run stalled = Run.of(preset.bounds(), design, Compare.PROGRESS, ops);
@@ -77,7 +80,7 @@ public final class ExhaustiveTraceSimplifier {
         return describedDraft(design, Compare.PROGRESS, preset, shrunk.run(), lengthClaim);
     }
 
-    /** A counterexample of the run that lacks only its name. */
+    /** A <em>draft</em> of the run: a counterexample that lacks only its name. */
     private static Counterexample describedDraft(
             Design design, Compare compare, Preset preset, Run run, Minimal lengthClaim) {
         Counterexample draft = Counterexample.ofFailingRun(
@@ -99,7 +102,7 @@ public final class ExhaustiveTraceSimplifier {
      * Simplifies a shortest run without changing its length. The result has the same failure, uses only the preset's
      * operations, and breaks the given properties.
      *
-     * @throws Unsupported if the run does not fail at its last operation
+     * @throws Unsupported if the run does not fail at its last step
      */
     public static Run simplifyKeepingLength(
             Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
@@ -108,17 +111,18 @@ public final class ExhaustiveTraceSimplifier {
         // A replay that fails too early has not repeated the failure, and counts as no failure.
         Divergence divergence = CounterexampleDrafts.requireFailure(tookAllSteps ? found.divergence() : null, design);
         FailureIdentity identity = FailureIdentity.of(divergence).withViolatedProperties(mustBreak);
-        MinimisedRun simplified = minimiseWithinPreset(preset, design, compare, ops, identity, ops.size());
-        // The exhaustive search has shown that no shorter run has the wanted failure. So a simplified run of another
-        // length is discarded.
+        MinimisedRun simplified =
+                minimiseWithinPreset(preset, design, compare, ops, identity, /* maxSteps= */ ops.size());
+        // The exhaustive search has shown that no shorter run has this failure. If the simplified run has another
+        // length all the same, keep the original run.
         return simplified.ops().size() == ops.size() ? simplified.run() : found;
     }
 
     /** Shrinks using only the preset's operations, because the kernel that the preset models may lack the others. */
     private static MinimisedRun minimiseWithinPreset(
             Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity identity, int maxSteps) {
-        // The alphabet of a preset is the list of all steps that it allows, and a letter is one entry of that list. A
-        // candidate of the shrinker is replayed without the steps that are not in the alphabet.
+        // alphabet() lists all steps that the preset allows. The shrinker may propose other steps, which are dropped
+        // before its candidate is replayed. letterOf(op) converts a step to the form in which the alphabet lists it.
         Set<Op> enabled = new HashSet<>();
         preset.alphabet().forEach(enabled::addAll);
         Bounds bounds = preset.bounds();

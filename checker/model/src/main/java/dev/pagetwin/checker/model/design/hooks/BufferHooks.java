@@ -16,16 +16,20 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
 
 /**
  * A correct sample design for pagetwin's own test suite, written as a user would write it. It saves the tags of each
- * swap slot in a kernel buffer, and has a tag lock of its own. So it tests the services (the methods of {@code env()})
- * that the reference implementation does not use.
+ * swap slot in a kernel buffer, and has a tag lock of its own. Its purpose is to call the kernel functions (the methods
+ * of {@code env()}, called <em>services</em>) that pagetwin's reference implementation does not use.
+ *
+ * <p>{@code @Symmetric} declares that the design treats all processes, frames and slots alike.
  */
 @Symmetric
 public final class BufferHooks extends Mte {
+    /** The saved tags, by swap slot. Each byte holds two tags. */
     private final Map<Integer, byte[]> buffers = new HashMap<>();
+
+    /** The design's own tag lock: the frames whose tags {@link #clearTags} is clearing. */
     private final BitSet locked = new BitSet();
 
     /** Leaves the tags of a new page to {@link #setPte}. */
@@ -33,9 +37,10 @@ public final class BufferHooks extends Mte {
     public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {}
 
     /**
-     * Initialises the tags when a PTE first exposes them. The kernel's fast loops may skip a hook whose effect is
-     * declared by a {@code Guarantee}. This override declares no guarantee, and so tests that the loops do call the
-     * hook.
+     * Initialises the tags when a PTE first makes them accessible.
+     *
+     * <p>This override also tests the kernel's optimised loops. They may skip a call of this method only if a {@code
+     * Guarantee} annotation describes its effect. There is no such annotation here, so they must call it.
      */
     @Override
     public void setPte(int mm, int va, long newPte) {
@@ -54,6 +59,7 @@ public final class BufferHooks extends Mte {
         locked.clear(pfn);
     }
 
+    /** Saves the page's tags, if it has any. Returns false if the buffer cannot be allocated. */
     @Override
     public boolean prepareToSwap(int pfn, int slot) {
         if (!env().tagged(pfn)) {
@@ -90,6 +96,7 @@ public final class BufferHooks extends Mte {
     @Override
     public void swapInvalidateArea(int type) {}
 
+    /** Tells the checker which tags a swap-in would restore, one per byte. Returns false if no tags are saved. */
     @Override
     public boolean expectedTags(int mm, int va, int slot, byte[] out) {
         byte[] buffer = buffers.get(slot);
@@ -108,11 +115,13 @@ public final class BufferHooks extends Mte {
         for (Pfn head : spec.folios().keys()) {
             Folio folio = spec.folio(head);
             int last = head.index() + folio.pages() - 1;
-            if (env().folioHead(last) != head.index()
-                    || env().folioPages(last) != folio.pages()
-                    || Stream.of(PageFlag.values())
-                            .anyMatch(flag -> env().has(last, flag) != has(spec, Pfn.of(last), flag))) {
+            if (env().folioHead(last) != head.index() || env().folioPages(last) != folio.pages()) {
                 return false;
+            }
+            for (PageFlag flag : PageFlag.values()) {
+                if (env().has(last, flag) != has(spec, Pfn.of(last), flag)) {
+                    return false;
+                }
             }
         }
         return true;
@@ -128,14 +137,17 @@ public final class BufferHooks extends Mte {
             case WRITEBACK -> folio.writeback();
             case SWAPBACKED -> !folio.lazyFree();
             case SWAPCACHE -> folio.cached();
+            // A page is anonymous unless it belongs to the machine's one shmem file.
             case ANON -> m.file().entries().keys().stream().noneMatch(offset -> isShmemPageAt(m, offset, page));
             case ANON_EXCLUSIVE -> m.page(page).exclusive();
             case KSM -> folio.ksm();
+            // These two flags are set if any page of the folio is mapped, or pinned.
             case MAPPED ->
                 m.entries(Pte.Present.class, pte -> m.head(pte.page()).equals(head)) > 0;
             case PINNED ->
                 m.mms().any(mm -> mm.pins().any(pin -> m.head(pin.page()).equals(head)));
             case MTE_TAGGED -> m.page(page).tagged();
+            // PG_mte_lock stays set once the page is tagged.
             case MTE_LOCK -> m.page(page).tagState() != TagState.UNTAGGED;
         };
     }

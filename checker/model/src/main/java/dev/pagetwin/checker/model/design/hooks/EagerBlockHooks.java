@@ -7,13 +7,17 @@ import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import java.util.BitSet;
 
 /**
- * A correct sample design for dynamic tag storage, in which a block of memory holds either tags or data. It makes the
- * opposite choices to {@link LazyBlockHooks}: it reserves a block when a page is allocated, releases it with its last
- * page, and cleans its cache lines only at boot and after it has held data.
+ * A correct sample design for dynamic tag storage, in which the RAM for tags is lent to programs. That RAM is divided
+ * into <em>blocks</em>, and a block holds either tags or data. A block is identified by its first frame.
+ *
+ * <p>This design takes a block from the page allocator for the first page that needs it for tags, and releases the
+ * block as soon as the last such page is freed. Before a block holds tags, its data cache lines must be cleaned. This
+ * design cleans them only at boot, and after the block has held data. {@link LazyBlockHooks} makes the opposite
+ * choices.
  */
-@SuppressWarnings("nullness:initialization.field.uninitialized") // attach comes first
+@SuppressWarnings("nullness:initialization.field.uninitialized") // attach() sets the fields before any other call
 public final class EagerBlockHooks extends MteSwapTags implements TagStorageHooks {
-    /** The blocks, by their first frame, that have held data since they were last cleaned. */
+    /** The blocks that have held data since their cache lines were last cleaned. */
     private final BitSet dirty = new BitSet();
 
     private TagStorageEnv storage;
@@ -21,33 +25,41 @@ public final class EagerBlockHooks extends MteSwapTags implements TagStorageHook
     /** For each block, the number of pages whose tags it holds. */
     private int[] users;
 
+    /** Called at boot. Cleans the data cache lines of every block. */
     @Override
     public void attach(TagStorageEnv services) {
         storage = services;
         users = new int[storage.geometry().frames()];
         for (TagRegion region : storage.geometry().regions()) {
-            for (int first = 0; first + region.block() <= region.tagPages(); first += region.block()) {
-                storage.invalidateData(region.tagStart() + first);
+            // A region's RAM for tags is tagPages() frames from the frame tagStart() on.
+            int blockPages = region.block();
+            for (int offset = 0; offset + blockPages <= region.tagPages(); offset += blockPages) {
+                storage.invalidateData(region.tagStart() + offset);
             }
         }
     }
 
+    /** If the new page lies in a block, the block now holds data, and is marked dirty. */
     @Override
     public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
         for (TagRegion region : storage.geometry().regions()) {
-            int distance = pfn - region.tagStart();
-            if (distance >= 0 && distance < region.tagPages()) {
-                dirty.set(pfn - distance % region.block());
+            int offset = pfn - region.tagStart();
+            if (offset >= 0 && offset < region.tagPages()) {
+                int block = pfn - offset % region.block();
+                dirty.set(block);
             }
         }
         super.prepNewPage(pfn, zero, zeroTags);
     }
 
+    /** Provides storage for the tags of a folio. */
     @Override
     public void reserve(int head, int pages) {
         for (int pfn = head; pfn < head + pages; pfn++) {
+            // This is the block that holds the page's tags.
             int block = storage.blockOf(pfn);
-            if (users[block]++ == 0) {
+            users[block]++;
+            if (users[block] == 1) {
                 storage.takeBlock(block);
             }
             if (dirty.get(block)) {
@@ -57,12 +69,14 @@ public final class EagerBlockHooks extends MteSwapTags implements TagStorageHook
         }
     }
 
+    /** Cleans the tag cache lines of a freed folio, and releases the blocks that no other page needs. */
     @Override
     public void free(int head, int pages) {
         for (int pfn = head; pfn < head + pages; pfn++) {
             storage.invalidateTags(pfn);
             int block = storage.blockOf(pfn);
-            if (--users[block] == 0) {
+            users[block]--;
+            if (users[block] == 0) {
                 storage.releaseBlock(block);
             }
         }

@@ -15,8 +15,9 @@ import java.util.stream.IntStream;
  * <em>folds</em> a block of PTEs (sets {@code PTE_CONT} in all of them) as soon as they map consecutive pages of one
  * folio, and unfolds it before one of them is cleared. It flushes the TLB only where the CPU needs that.
  */
-@SuppressWarnings("nullness:initialization.field.uninitialized") // attach comes first
+@SuppressWarnings("nullness:initialization.field.uninitialized") // attach() sets env before any other call
 public final class FoldingHooks implements PageTableHooks {
+    /** Gives access to the page tables and the TLB. {@code env.contPtes()} is the number of PTEs in a block. */
     private PageTableEnv env;
 
     @Override
@@ -28,29 +29,36 @@ public final class FoldingHooks implements PageTableHooks {
     @Override
     public long get(int mm, int va) {
         long pte = env.read(mm, va);
-        for (int i = 0; PteCodec.isCont(pte) && i < env.contPtes(); i++) {
+        if (!PteCodec.isCont(pte)) {
+            return pte;
+        }
+        for (int i = 0; i < env.contPtes(); i++) {
+            // withFlagsOf(a, b) is a, plus the young and dirty bits of b.
             pte = PteCodec.withFlagsOf(pte, env.read(mm, blockOf(va) + i));
         }
-        return PteCodec.isCont(pte) ? PteCodec.withoutCont(pte) : pte;
+        return PteCodec.withoutCont(pte);
     }
 
-    /** GUP-fast needs no flags of the neighbours, and one read cannot be torn. */
+    /** For GUP-fast, which does not need the young and dirty bits of the block's other PTEs. So one read is enough. */
     @Override
     public long getLockless(int mm, int va) {
         return env.read(mm, va);
     }
 
-    /** A PTE that only gains flags needs no flush of other CPUs. */
+    /** If an unfolded PTE only becomes young or dirty, it is updated in place, and only the local TLB is flushed. */
     @Override
     public void setAccessFlags(int mm, int va, long pte) {
         long old = env.read(mm, va);
         // common() is the PTE without its young, dirty and contiguous bits.
         boolean onlyGainsFlags = !PteCodec.isCont(old) && PteCodec.common(old) == PteCodec.common(pte);
-        if (onlyGainsFlags && env.compareAndExchange(mm, va, old, PteCodec.withFlagsOf(old, pte)) == old) {
-            env.flushLocal(mm, va, 1);
-        } else {
-            PageTableHooks.super.setAccessFlags(mm, va, pte);
+        if (onlyGainsFlags) {
+            long found = env.compareAndExchange(mm, va, old, PteCodec.withFlagsOf(old, pte));
+            if (found == old) {
+                env.flushLocal(mm, va, /* count= */ 1);
+                return;
+            }
         }
+        PageTableHooks.super.setAccessFlags(mm, va, pte);
     }
 
     @Override
@@ -59,6 +67,7 @@ public final class FoldingHooks implements PageTableHooks {
             convert(mm, blockOf(va), PteCodec::withoutCont);
         }
         long pte = env.read(mm, va);
+        // managesDirty() says whether the hardware sets dirty bits itself.
         if (!env.managesDirty()) {
             env.write(mm, va, PteCodec.NONE);
             return pte;
@@ -80,10 +89,7 @@ public final class FoldingHooks implements PageTableHooks {
         }
     }
 
-    /**
-     * An invariant: the services (the methods of {@code env}) describe the CPU and the folios as the specification
-     * does.
-     */
+    /** An invariant: the methods of {@code env} describe the CPU and the folios as the specification does. */
     @Always
     boolean servicesDescribeTheMachine(Machine spec) {
         Cpu cpu = spec.bounds().profile().cpu();
@@ -105,9 +111,10 @@ public final class FoldingHooks implements PageTableHooks {
             return false;
         }
         int pfn = PteCodec.pfn(first);
-        boolean isInOneFolio =
+        boolean isAlignedInOneFolio =
                 pfn % env.contPtes() == 0 && pfn + env.contPtes() <= env.folioHead(pfn) + env.folioPages(pfn);
-        return isInOneFolio
+        // advance(first, i) is the first PTE with i added to its frame number.
+        return isAlignedInOneFolio
                 && IntStream.range(1, env.contPtes())
                         .allMatch(i -> env.read(mm, block + i) == PteCodec.advance(first, i));
     }
@@ -115,13 +122,15 @@ public final class FoldingHooks implements PageTableHooks {
     /**
      * Folds or unfolds a block, by break-before-make: clears all its PTEs, flushes, and writes the changed PTEs.
      * Hardware may mark a PTE until it is cleared, so the young and dirty bits are taken from the atomic exchanges.
+     *
+     * @param change sets or clears {@code PTE_CONT} in a PTE
      */
     private void convert(int mm, int block, LongUnaryOperator change) {
         long first = env.exchange(mm, block, PteCodec.NONE);
         for (int i = 1; i < env.contPtes(); i++) {
             first = PteCodec.withFlagsOf(first, env.exchange(mm, block + i, PteCodec.NONE));
         }
-        // A CPU with a high level of break-before-make support copes without the flush.
+        // Only a CPU with a low level of break-before-make (BBM) support needs the flush.
         if (env.bbmLevel() < Cpu.BBM_WITHOUT_ABORTS) {
             env.flush(mm, block, env.contPtes());
         }

@@ -18,9 +18,8 @@ import java.util.BitSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A sample design that tests whether core mm calls every hook, and with the right arguments. A <em>design</em> is a
- * scheme for managing memory tags, and its <em>hooks</em> are the methods that core mm calls, as Linux calls an
- * architecture's code.
+ * A sample design that tests whether core mm calls every hook, and with the right arguments. The <em>hooks</em> of a
+ * design are its methods that core mm calls, as Linux calls an architecture's code.
  *
  * <p>This design inherits its handling of tags from {@link MteSwapTags}. In addition it keeps a <em>shadow copy</em> of
  * the page tables, the allocated frames and the swap slots, which it updates only from the arguments of its hooks.
@@ -28,22 +27,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * or a wrong argument is a failure, even for a hook that arm64 does not need.
  */
 public final class TrackingHooks extends MteSwapTags {
-    /** The target of an empty PTE. Also the target of a PTE for the zero page, since no hook reports such a PTE. */
+    /**
+     * The shadow copy keeps one number for each PTE, called its <em>target</em>. A target of 0 or more is the frame
+     * that the PTE maps or migrates. A target of -2 or less is a swap slot. This value, -1, is the target of an empty
+     * PTE. A PTE for the zero page has this target too, because no hook reports such a PTE.
+     */
     private static final int NOTHING = -1;
 
     /** The target of a swap entry for slot 0. Slot 1 is -3, slot 2 is -4, and so on; see {@link #slotTarget}. */
     private static final int FIRST_SLOT = -2;
 
-    /**
-     * For each PTE, by {@link #index}, its <em>target</em>: the frame that it maps or migrates (0 and up), its swap
-     * slot (-2 and down), or {@link #NOTHING}.
-     */
+    /** The target of each PTE. All arrays and bit sets about PTEs are indexed by {@link #index}. */
     private int[] targets = {};
 
     /** The PTEs through which user space can read tags. */
     private final BitSet exposesTags = new BitSet();
 
-    /** The PTEs of a child for which the running fork has called {@link #copyPte}, or need not call it. */
+    /** The PTEs of a child that the running fork has dealt with: it has called {@link #copyPte}, or needs no call. */
     private final BitSet copied = new BitSet();
 
     /** The PTEs that mapped an {@code MADV_FREE} page after the previous step. */
@@ -53,9 +53,10 @@ public final class TrackingHooks extends MteSwapTags {
     private int[] shmemOffsets = {};
 
     /**
-     * For each PTE, the target that it had before a hook changed it in this step, or {@link #NOTHING}. To change a PTE
-     * in a contpte block, the kernel first <em>unfolds</em> the block: it rewrites each PTE without the contiguous bit.
-     * That calls {@link #setPte} with the old target, which the shadow copy must ignore.
+     * For each PTE, the target that it had before a hook changed it in this step, or {@link #NOTHING}. This is needed
+     * for contpte. A hook first reports that a PTE is going to change. The kernel then <em>unfolds</em> the PTE's
+     * block: it rewrites each PTE without the contiguous bit. So it calls {@link #setPte} with the old target, and the
+     * shadow copy must ignore that call.
      */
     private int[] oldTargets = {};
 
@@ -89,6 +90,7 @@ public final class TrackingHooks extends MteSwapTags {
             Arrays.fill(oldTargets, NOTHING);
         }
         alive.set(mm);
+        // Assume a fork. If there is none, hooksReportEachPte clears the bit after this step.
         beingForked.set(mm);
         copied.clear(index(mm, 0), index(mm + 1, 0));
     }
@@ -133,6 +135,7 @@ public final class TrackingHooks extends MteSwapTags {
         recordPte(mm, va, PteCodec.NONE);
     }
 
+    /** Reclaim replaces a present PTE by a swap entry. */
     @Override
     public boolean unmapOne(int mm, int va, long oldPte, int pfn, int slot) {
         requireMapped(mm, va, oldPte, pfn);
@@ -150,12 +153,14 @@ public final class TrackingHooks extends MteSwapTags {
         return true;
     }
 
+    /** The kernel puts back a PTE that it had begun to unmap. */
     @Override
     public void remapOne(int mm, int va, long oldPte, int pfn) {
         recordPte(mm, va, oldPte);
         requireTarget(mm, va, pfn);
     }
 
+    /** A swap-in is about to replace a swap entry by a present PTE. */
     @Override
     public void restoreOne(int mm, int va, long newPte, int slot, int pfn) {
         requireTarget(mm, va, slotTarget(slot));
@@ -221,7 +226,8 @@ public final class TrackingHooks extends MteSwapTags {
         return spec.bounds().slotIds().stream()
                 .filter(slot -> spec.slot(slot).state() == SlotState.IN_USE)
                 .allMatch(slot -> {
-                    boolean cacheAgrees = onlyOnDevice.get(slot.index()) == (spec.cachedAt(slot) == null);
+                    boolean isOutsideSwapCache = spec.cachedAt(slot) == null;
+                    boolean cacheAgrees = onlyOnDevice.get(slot.index()) == isOutsideSwapCache;
                     // A slot is "claimed" while a swap-in that bypasses the swap cache is using it. That swap-in must
                     // have called swapSlotRead.
                     return cacheAgrees && (readFromDevice.get(slot.index()) || !spec.claimed(slot));
@@ -229,17 +235,18 @@ public final class TrackingHooks extends MteSwapTags {
     }
 
     /**
-     * Whether the hooks should have reported a frame as allocated. A frame that soft offline has taken is not free in
-     * the specification, but the hooks were told that it was freed.
+     * Whether the hooks should have reported a frame as allocated. A frame that is soft-offlined is a special case: it
+     * is not free in the specification, but the hooks were told that it was freed.
      */
     private static boolean isInUse(Machine spec, Pfn pfn) {
         return !spec.free(pfn) && spec.folio(pfn).lock() != FolioLock.OFFLINE;
     }
 
     /**
-     * Whether the shadow copy has the specification's address spaces and PTEs. No hook reports that a step or a fork
-     * has ended, or which PTEs reclaim may drop. This method runs after each step, so it also updates those parts of
-     * the shadow copy from the specification.
+     * Whether the shadow copy has the specification's address spaces and PTEs.
+     *
+     * <p>This method runs after each step, so it also does the bookkeeping for which there is no hook. It reads from
+     * the specification whether a fork has ended, and which PTEs reclaim may drop without calling a hook.
      */
     @Always
     boolean hooksReportEachPte(Machine spec) {
@@ -250,25 +257,31 @@ public final class TrackingHooks extends MteSwapTags {
             for (Va va : spec.bounds().vaIds()) {
                 Pte pte = mm == null ? null : mm.ptes().get(va);
                 int pteIndex = index(id.index(), va.index());
-                // A fork gives the child its own, exclusive copy of a pinned page, without calling copyPte. Remember
-                // that now, since the copy may go to swap before the fork ends, and can then no longer be recognised.
+                // If the parent's page is pinned, fork gives the child an exclusive copy, and does not call copyPte.
+                // Note that now. The copy may be swapped out before the fork ends, and could then not be recognised.
                 if (pte instanceof Pte.Present entry && spec.page(entry.page()).exclusive()) {
                     copied.set(pteIndex);
                 }
                 boolean lacksCopyPteCall = pte != null && beingForked.get(id.index()) && !copied.get(pteIndex);
                 agrees &= shadowPteMatches(spec, pteIndex, pte) && !lacksCopyPteCall;
-                // Prepare for the next step.
-                oldTargets[pteIndex] = NOTHING;
-                Offset offset = pte instanceof Pte.Present entry ? spec.file().offsetOf(entry.page()) : null;
-                shmemOffsets[pteIndex] = offset == null ? NOTHING : offset.index();
-                lazyFree.set(
-                        pteIndex,
-                        pte instanceof Pte.Present entry
-                                && spec.folio(entry.page()).lazyFree());
+                prepareForNextStep(spec, pteIndex, pte);
             }
             beingForked.set(id.index(), spec.beingForked(id));
         }
         return agrees;
+    }
+
+    /** Forgets the PTE's old target, and notes whether the PTE maps a shmem page or an {@code MADV_FREE} page. */
+    private void prepareForNextStep(Machine spec, int pteIndex, @Nullable Pte pte) {
+        oldTargets[pteIndex] = NOTHING;
+        if (pte instanceof Pte.Present entry) {
+            Offset offset = spec.file().offsetOf(entry.page());
+            shmemOffsets[pteIndex] = offset == null ? NOTHING : offset.index();
+            lazyFree.set(pteIndex, spec.folio(entry.page()).lazyFree());
+        } else {
+            shmemOffsets[pteIndex] = NOTHING;
+            lazyFree.clear(pteIndex);
+        }
     }
 
     /**
@@ -285,8 +298,9 @@ public final class TrackingHooks extends MteSwapTags {
         if (pte instanceof Pte.Swap entry) {
             return targets[pteIndex] == slotTarget(entry.slot().index());
         }
-        // The PTE now has no target. The kernel calls no hook in three cases: it maps the zero page, it reclaims an
-        // MADV_FREE page, or it unmaps a shmem page that stays in its file.
+        // In the specification, the PTE is empty or maps the zero page. Normally a hook has reported that. But the
+        // kernel calls no hook when it maps the zero page, reclaims an MADV_FREE page, or unmaps a shmem page that
+        // stays in its file.
         boolean isStillInFile = shmemOffsets[pteIndex] != NOTHING
                 && shmemOffsets[pteIndex] < spec.bounds().offsets()
                 && spec.file().entries().has(Offset.of(shmemOffsets[pteIndex]));
