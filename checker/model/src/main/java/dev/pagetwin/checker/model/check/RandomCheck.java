@@ -41,7 +41,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Runs the command {@code check}, which compares a design with the specification on random steps. If the user gives no
  * design, the command is pagetwin's <i>self-test</i>: it tests the <i>reference implementation</i>, pagetwin's own
  * correct design. The self-test also checks that pagetwin still catches the <i>seeded bugs</i>, which we have planted
- * in variants of the reference implementation. The stages are: in variants of the reference implementation. The stages
+ * in variants of the reference implementation. The stages are:
  *
  * <ol>
  *   <li>Replay the counterexample files.
