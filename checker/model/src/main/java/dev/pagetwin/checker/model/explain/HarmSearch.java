@@ -26,19 +26,19 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Extends a counterexample until user space sees an effect, such as lost data or tags. A counterexample ends at the
- * first wrong state, which often does no harm yet.
+ * Extends a counterexample until user space sees <em>harm</em>, such as lost data or tags. A counterexample ends at the
+ * first wrong state of the design (the implementation under test), and that state often does no harm yet.
  *
  * <ol>
- *   <li>If the failing step itself does harm, nothing is added.
- *   <li>Otherwise random steps follow the failure, again and again, until a continuation does harm.
- *   <li>That continuation is shrunk.
- *   <li>If no harmful continuation is found within the limit, the counterexample records only the harm that could
- *       follow from its last state, if any is known.
+ *   <li>If the failing step itself does harm, no steps are added.
+ *   <li>Otherwise the search tries random <em>continuations</em>: further steps after the failing step.
+ *   <li>The first continuation that does harm is shrunk, and added to the counterexample.
+ *   <li>If the search reaches its limit first, no steps are added. The counterexample then only names the harm that
+ *       its wrong state could lead to, if such a risk is known.
  * </ol>
  */
 final class HarmSearch {
-    /** The kernel paths that write a page, swap it out and bring it back. */
+    /** The groups of operations that write a page, swap it out and bring it back; see {@link #focusedPreset}. */
     private static final Set<String> SWAP_ROUND_TRIP = Set.of("store", "stg", "fault", "cow", "reclaim", "swap-in");
 
     private final Counterexample cex;
@@ -49,17 +49,23 @@ final class HarmSearch {
         this.design = design;
     }
 
-    /** Adds the user-visible effect to the counterexample, if one is found within the limit. */
+    /**
+     * Adds the harm to the counterexample, if harm is found within the limit.
+     *
+     * @param preset the configuration from which random steps are drawn: a machine size and the enabled operations
+     */
     public static Counterexample withHarm(Counterexample cex, Design design, Preset preset, Limit limit) {
         End end = new HarmSearch(cex, design).search(preset, limit);
         return end == null ? cex : cex.withEnd(end);
     }
 
+    /** Returns the {@link End} for the counterexample: the further steps and their harm. Null if no harm is known. */
     private @Nullable End search(Preset preset, Limit limit) {
-        boolean harmsAtOnce = End.afterFurtherSteps(cex, design, List.of()) != null;
+        boolean harmsAtOnce = End.afterFurtherSteps(cex, design, /* ops= */ List.of()) != null;
         if (harmsAtOnce || !canContinue()) {
             return End.atFailingStep(cex, design);
         }
+        // The attempts alternate between a few promising operations and all operations of the preset.
         List<Generator> generators = List.of(new Generator(focusedPreset(preset)), new Generator(preset));
         long steps = 0;
         for (int seed = 0; !limit.isReached(steps); seed++) {
@@ -74,14 +80,18 @@ final class HarmSearch {
         return End.atFailingStep(cex, design);
     }
 
-    /** Whether the implementation is still in a state from which further steps can be judged. */
+    /**
+     * Whether further steps can follow the failure. {@link ImpactRun#of} replays the counterexample, and returns a run
+     * that can go on from the wrong state. It returns null if there is no such run, for example after a crash.
+     */
     private boolean canContinue() {
         return ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops()) != null;
     }
 
     /**
-     * Returns a preset that allows only the counterexample's kinds of operation, and swapping a page out and in. With
-     * so few operations, random steps are more likely to touch the damaged page.
+     * Returns a preset with few operations, so that random steps are more likely to touch the damaged page. Operations
+     * are grouped by kernel <em>path</em>: {@code reclaim.unmap} belongs to the path {@code reclaim}. The preset allows
+     * only the paths that the counterexample uses, and those of {@link #SWAP_ROUND_TRIP}.
      */
     private Preset focusedPreset(Preset preset) {
         Set<String> paths = cex.ops().stream().map(op -> Ops.kindOf(op).path()).collect(Collectors.toSet());
@@ -90,21 +100,26 @@ final class HarmSearch {
                 .filter(kind -> !paths.contains(kind.path()))
                 .map(OpKind::name)
                 .collect(Collectors.toSet());
+        // Preset.MORE switches on all optional paths. The disabled operations are then taken out again.
         return new Preset(preset.name(), preset.theme(), cex.bounds(), Preset.MORE, disabled);
     }
 
-    /** Whether a random continuation has a user-visible effect. Appends its steps to {@code ops}. */
+    /** Tries one random continuation, and returns whether it does harm. Appends its steps to {@code ops}. */
     private boolean continueAtRandom(Generator.RandomRun randomRun, List<Op> ops) {
-        ImpactRun after = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
-        while (after != null && after.harm() == null && ops.size() < randomRun.length()) {
-            Op op = after.next(randomRun::next);
-            // Null means that no step is possible, or that the run has become inconclusive.
-            if (op == null || after.step(op) == null) {
+        ImpactRun continuation = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
+        while (continuation != null && continuation.harm() == null && ops.size() < randomRun.length()) {
+            Op op = continuation.next(randomRun::next);
+            if (op == null) {
+                return false;
+            }
+            Result result = continuation.step(op);
+            if (result == null) {
+                // The run can no longer tell what user space expects to read, so it cannot recognise harm.
                 return false;
             }
             ops.add(op);
         }
-        return after != null && after.harm() != null;
+        return continuation != null && continuation.harm() != null;
     }
 
     /** Removes the steps of a harmful continuation that the harm does not need. */
@@ -129,7 +144,10 @@ final class HarmSearch {
         return end;
     }
 
-    /** Runs the continuation for the shrinker, reporting a user-visible effect as an invariant violation. */
+    /**
+     * Runs a continuation for the shrinker. The shrinker keeps only runs that fail, so harm is reported as a failure: a
+     * {@link Divergence} that says that an invariant is broken.
+     */
     private Run runForShrinker(List<Op> ops) {
         End end = End.afterFurtherSteps(cex, design, ops);
         if (end == null) {
@@ -138,9 +156,9 @@ final class HarmSearch {
         List<Op> taken = end.steps().stream().map(Step::op).toList();
         Divergence harm = new Divergence(
                 FailureClass.INVARIANT,
-                taken.size(),
-                List.of(),
-                List.of(end.harm().property()));
+                /* step= */ taken.size(),
+                /* differences= */ List.of(),
+                /* broken= */ List.of(end.harm().property()));
         return new Run(taken, end.steps().stream().map(Step::result).toList(), harm);
     }
 }

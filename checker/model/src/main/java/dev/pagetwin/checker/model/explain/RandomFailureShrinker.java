@@ -28,27 +28,27 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Turns a failing run of a random test into a short {@link Counterexample} that a person can read. The command
- * {@code check}, the runner of step files and the jqwik tests use it. The stages are:
+ * Turns a failing run of a random test into a short {@link Counterexample} that a person can read. The run has tested a
+ * <em>design</em>: the reference implementation, with some of its code replaced. The stages are:
  *
  * <ol>
  *   <li>Shrink the machine, and then the steps, as long as the run still fails in the same way. A
  *       {@link FailureIdentity} defines "the same way".
- *   <li>Run the same steps on the reference implementation. If that fails too, the bug is not in the design.
+ *   <li>Run the same steps on the unchanged reference implementation. If that fails too, the bug is not in the design.
  *   <li>Search for the <em>harm</em>: further steps after which user space sees an effect, such as lost tags. See
  *       {@link HarmSearch}.
  *   <li>Draft a description; see {@link DescriptionDraft}.
  * </ol>
  *
- * <p>The <em>design</em> is the implementation under test. A {@link Compare} says how strictly the design is compared
- * with the specification. A {@link RandomSearch.FailingRun} is the failing run: its machine, its steps, and the
- * {@link Divergence} (mismatch) at its last step.
+ * <p>The input is a {@link RandomSearch.FailingRun}. It holds the preset (the machine's size and the enabled
+ * operations), the steps, and the {@link Divergence} (mismatch) at the last step. A {@link Compare} says how strictly
+ * the design is compared with the specification.
  */
 public final class RandomFailureShrinker {
-    /** A shrunk run of more steps is hard to read, so a shorter failure is worth a search. */
+    /** A shrunk run that is longer than this is hard to read, so a shorter failure is worth a search. */
     private static final int READABLE_STEPS = 40;
 
-    /** The budget of the search for a shorter failure: a few seconds. A design whose steps cost more gets fewer. */
+    /** The step budget of the search for a shorter failure: a few seconds' worth. A slow design gets fewer steps. */
     private static final long STEPS_FOR_SHORTER_FAILURE = 120_000;
 
     private final long seed;
@@ -71,10 +71,10 @@ public final class RandomFailureShrinker {
     }
 
     /**
-     * Like {@link #shrink}, for a failure of the random search that {@code schedule} has planned. If the shrunk run is
-     * long, searches for a shorter failure with the same identity, shrinks that failure too, and returns the shorter of
-     * the two counterexamples.
+     * Like {@link #shrink}, but if the shrunk run is still long, searches at random for a shorter run that fails in the
+     * same way. Shrinks that run too, and returns the shorter of the two counterexamples.
      *
+     * @param schedule the configuration of the random search that has found the failure
      * @param wanted selects the failures that may be reported
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
@@ -109,7 +109,7 @@ public final class RandomFailureShrinker {
     /**
      * Like {@link #shrink}, for a failure of a jqwik test. This object must have been created with the test's seed.
      *
-     * @param allowed the operations that the run may use up to its divergence
+     * @param allowed the operations that the shrunk run may use, up to its failing step
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
     public Counterexample shrinkJqwikFailure(
@@ -118,8 +118,8 @@ public final class RandomFailureShrinker {
     }
 
     /**
-     * Shrinks a failure of the user's own test, using only the kinds of operation in the failing run. With other
-     * operations, shrinking could end at a different bug.
+     * Like {@link #shrinkJqwikFailure}, for a test that a user has written. The shrunk run may use only the kinds of
+     * operation that occur in the failing run. If the shrinker brought in other kinds, it could end at a different bug.
      *
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
@@ -141,14 +141,16 @@ public final class RandomFailureShrinker {
         // Stage 2: throw if the reference implementation fails the same steps.
         ReferenceBug.throwIfReferenceFailsToo(bounds, design, minimised.ops());
 
+        // Build the counterexample. It records how far it was shrunk, and gets an id that is derived from its steps.
         Counterexample unnamed = CounterexampleDrafts.draftOf(
                 CounterexampleDrafts.UNNAMED, DesignField.of(design), preset, compare, minimised, "random search");
         int originalLength = found.ops().size();
         Counterexample draft = unnamed.withMinimal(CounterexampleDrafts.lengthClaim(minimised, originalLength))
                 .withIdFromSteps();
 
-        // Stages 3 and 4. The harm search takes random steps. It is skipped for a large machine, where those steps
-        // would rarely touch the failing page, and for a long run, because each attempt replays the whole run.
+        // Stages 3 and 4. The harm search takes random steps. On a large machine those would rarely touch the failing
+        // page, so the search is skipped. It is also skipped for a long run, because each attempt replays the whole
+        // run.
         boolean searchesHarm = !ModelSize.isLarge(bounds) && draft.steps().size() <= SizeShrinker.LONG_RUN;
         long stepsForHarm = searchesHarm ? CounterexampleDrafts.MIN_STEPS_FOR_HARM : 0;
         return CounterexampleDrafts.withHarmAndDescription(draft, design, preset, stepsForHarm, stop);

@@ -35,7 +35,7 @@ public final class SeededBugSearch {
      * @param bug the seeded bug
      * @param stepsSearched the number of steps executed
      * @param counterexample the shrunk run, or null if the bug was not reproduced within the limit
-     * @param stepsBeforeShrinking the run before shrinking; empty if there is none
+     * @param stepsBeforeShrinking the failing run as it was found; empty if the bug was not reproduced
      */
     public record SearchedBug(
             SeededBug bug,
@@ -43,7 +43,10 @@ public final class SeededBugSearch {
             @Nullable Counterexample counterexample,
             List<Op> stepsBeforeShrinking) {}
 
-    /** Runs random tests in the seeded bug's preset until one reproduces it, then shrinks that run. */
+    /**
+     * Runs random tests until one reproduces the bug, and then shrinks that run. Each seeded bug names its design (the
+     * implementation that contains it) and the preset (the machine's size and the enabled operations) to test it in.
+     */
     public SearchedBug findAndShrink(SeededBug bug, Compare compare, Limit limit, Progress progress) {
         Preset preset = Presets.get(bug.preset());
         RandomSearch search = new RandomSearch(preset, bug.design(), compare);
@@ -59,7 +62,8 @@ public final class SeededBugSearch {
                 CounterexampleDrafts.minimise(preset.bounds(), bug.design(), compare, found.ops(), identity, stop);
         Counterexample draft =
                 CounterexampleDrafts.draftOf(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
-        // The search for harm may take as many steps as the search for the bug has taken.
+        // A second search extends the run until user space sees harm, such as a lost tag. It may take as many steps as
+        // the search for the bug has taken.
         long stepsForHarm = Math.max(CounterexampleDrafts.MIN_STEPS_FOR_HARM, steps);
         Counterexample described =
                 CounterexampleDrafts.withHarmAndDescription(draft, bug.design(), preset, stepsForHarm, stop);

@@ -20,10 +20,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Proves by exhaustive search that no shorter run on the same machine has the failure of a counterexample. The caller
- * explores the {@link #searchForShorterRun}, and passes the result to {@link #shortestCounterexample}.
+ * Proves by exhaustive search that a counterexample is as short as possible: no shorter run on the same machine fails
+ * in the same way. The caller gets the settings of the search from {@link #searchForShorterRun}, runs the search, and
+ * passes the result to {@link #shortestCounterexample}.
  *
- * <p>If the counterexample has no race, only runs without one are searched.
+ * <p>In a <em>race</em>, another CPU accesses memory in the middle of a step. If the counterexample has no race, the
+ * search leaves out races too.
  */
 public final class ShortestRunProof {
     private final Counterexample cex;
@@ -36,7 +38,7 @@ public final class ShortestRunProof {
      * Prepares the proof.
      *
      * @param design the implementation that the counterexample runs on
-     * @throws IllegalArgumentException if the counterexample does not compare states
+     * @throws IllegalArgumentException if the counterexample compares only the results of steps, and not the states
      */
     public ShortestRunProof(Counterexample cex, Design design) {
         if (cex.compare() == Compare.RESULTS) {
@@ -44,57 +46,71 @@ public final class ShortestRunProof {
         }
         this.cex = cex;
         this.design = design;
-        String id = cex.bug();
-        SeededBug bug = id == null ? null : SeededBugs.named(id);
-        // The failure is taken from a replay. If the one in the file were out of date, no run would match it, and any
-        // length would count as proven.
+        // A counterexample may name the seeded (deliberately planted) bug that it shows.
+        String bugId = cex.bug();
+        SeededBug bug = bugId == null ? null : SeededBugs.named(bugId);
+        // Prefer the failure of a fresh replay to the failure that the counterexample's file records. The file may be
+        // out of date. The search would then find no run with that failure, and wrongly conclude that none is shorter.
         Divergence replayed =
                 Run.of(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
         Divergence divergence = replayed == null ? cex.divergence() : replayed;
+        // To show the same seeded bug, a shorter run must also break the properties that this bug is known to break.
         this.identity = FailureIdentity.of(divergence)
                 .withViolatedProperties(bug != null && bug.isShownBy(divergence) ? bug.propertiesToBreak() : List.of());
     }
 
-    /** The search for a shorter run with the same failure. Unnecessary for a one-step counterexample. */
+    /** The settings of a search for a shorter run with the same failure. */
     public ExplorationSettings searchForShorterRun() {
-        // Symmetry reduction could merge states that differ in a design's other data, and so miss a shorter run.
+        // Symmetry reduction merges states that differ only in their numbering. Of a design's own data, it sees only
+        // the saved tags of each swap slot. If the design has more data, the reduction could miss a shorter run.
         boolean symmetry = design.savesTagsBySlot();
         int maxSteps = Math.max(1, cex.steps().size() - 1);
-        // A race can stand for a step of its own, and would make the run shorter but no simpler.
-        boolean races = cex.ops().stream().anyMatch(Raced.class::isInstance);
-        return ExplorationSettings.wholePreset(
-                        races ? presetToSearch() : presetToSearch().withoutRaces(), design, symmetry)
+        // A race can fold a separate load or store into another step. That makes a run shorter, but no simpler.
+        boolean hasRace = cex.ops().stream().anyMatch(Raced.class::isInstance);
+        Preset preset = hasRace ? presetToSearch() : presetToSearch().withoutRaces();
+        return ExplorationSettings.wholePreset(preset, design, symmetry)
                 .withCompare(cex.compare())
                 .onlyMatching(identity::matches)
                 .withDepthLimit(maxSteps);
     }
 
-    /** The counterexample's preset if it matches the steps and bounds; otherwise all operations within the bounds. */
+    /**
+     * The preset (a machine size and the enabled operations) in which to search. This is the preset that the
+     * counterexample names, if it has the same machine size and enables all of the counterexample's steps. Otherwise it
+     * is a new preset with all operations.
+     */
     private Preset presetToSearch() {
         Preset named = Presets.named(cex.preset());
         if (named != null && named.bounds().equals(cex.bounds())) {
-            Set<Op> alphabet = new HashSet<>();
-            named.alphabet().forEach(alphabet::addAll);
-            if (alphabet.containsAll(cex.ops().stream().map(Preset::letterOf).toList())) {
+            Set<Op> enabledSteps = new HashSet<>();
+            named.alphabet().forEach(enabledSteps::addAll);
+            // A preset lists each step only in a basic form, for example without a race. letterOf gives that form.
+            List<Op> basicSteps = cex.ops().stream().map(Preset::letterOf).toList();
+            if (enabledSteps.containsAll(basicSteps)) {
                 return named;
             }
         }
+        // Preset.MORE switches on all optional operations, and the empty set disables none of them.
         return new Preset(cex.preset(), "counterexample bounds", cex.bounds(), Preset.MORE, Set.of());
     }
 
     /**
      * The counterexample, or a shorter one if found, marked as proven shortest.
      *
-     * @param answer the result of exploring {@link #searchForShorterRun}; must not have hit a resource limit
+     * @param answer the result of the search that {@link #searchForShorterRun} describes. That search must not have
+     *     stopped at a resource limit
      */
     public Counterexample shortestCounterexample(ExplorationResult answer) {
         List<Op> shorter = answer.failingSteps();
-        Integer from = cex.minimal().from();
+        // Null if the counterexample was never longer than it is now.
+        Integer lengthBeforeShrinking = cex.minimal().from();
         int steps = cex.steps().size();
+        // The search always takes at least one step, but it cannot improve on a counterexample of one step.
         if (shorter == null || steps == 1) {
-            return cex.withMinimal(new Minimal(steps, from, Minimal.Claim.SHORTEST));
+            return cex.withMinimal(new Minimal(steps, lengthBeforeShrinking, Minimal.Claim.SHORTEST));
         }
-        Minimal minimal = new Minimal(shorter.size(), from == null ? steps : from, Minimal.Claim.SHORTEST);
+        int originalLength = lengthBeforeShrinking == null ? steps : lengthBeforeShrinking;
+        Minimal minimal = new Minimal(shorter.size(), originalLength, Minimal.Claim.SHORTEST);
         return cex.withRun(
                 ExhaustiveTraceSimplifier.simplifyKeepingLength(
                         presetToSearch(), design, cex.compare(), shorter, identity.broken()),

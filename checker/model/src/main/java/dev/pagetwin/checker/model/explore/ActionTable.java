@@ -17,9 +17,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Numbers all operations of a preset, each with each combination of its arguments. The search engine knows an operation
- * only by this number, its <em>action</em>. The table also caches facts about each operation that the search needs in
- * every state. All arrays are indexed by action, and operations of one kind are adjacent.
+ * Numbers all operations that an exhaustive search may take. An operation ({@link Op}) includes its arguments:
+ * {@code fault va=v0} and {@code fault va=v1} are two operations of the same <em>kind</em>. The search engine knows an
+ * operation only by its number, which is called its <em>action</em>.
+ *
+ * <p>The table also caches facts about each operation that the search needs in every state. All arrays are indexed by
+ * action, and operations of one kind are adjacent.
  */
 final class ActionTable {
     /** How to call each operation on the implementation. */
@@ -28,19 +31,21 @@ final class ActionTable {
     private final Op[] ops;
     private final int[] kinds;
 
-    /** For each action, the first action of the next kind. */
+    /**
+     * For each action, the first action of the next kind. For the kinds {@code [0, 0, 1]}, this is {@code [2, 2, 3]}.
+     */
     private final int[] kindEnds;
 
     private final boolean[] onlyObserves;
     private final boolean[] finishes;
 
+    /** @param preset the configuration of the search, which says which operations are enabled */
     ActionTable(Preset preset) {
-        // The preset's alphabet has one list of operations for each kind.
         List<Op> allOps = new ArrayList<>();
         List<Integer> kindOfOp = new ArrayList<>();
-        List<List<Op>> alphabet = preset.alphabet();
-        for (int kind = 0; kind < alphabet.size(); kind++) {
-            for (Op op : alphabet.get(kind)) {
+        List<List<Op>> opsByKind = preset.alphabet();
+        for (int kind = 0; kind < opsByKind.size(); kind++) {
+            for (Op op : opsByKind.get(kind)) {
                 allOps.add(op);
                 kindOfOp.add(kind);
             }
@@ -72,8 +77,12 @@ final class ActionTable {
     }
 
     /**
-     * Whether the implementation rejects the same operations as the specification does in this state; see
-     * {@link QuickChecks#rejectsAlike}. Fills {@code reasons} with each action's rejection.
+     * Whether the implementation rejects every operation that the specification rejects in the state {@code spec}, and
+     * for the same reason.
+     *
+     * @param quick runs the operations on the implementation
+     * @param reasons receives, for each action, the ordinal of the reason for its rejection, or {@link
+     *     QuickChecks#ENABLED} if it is allowed
      */
     boolean rejectsAlike(QuickChecks quick, Machine spec, int[] reasons) {
         return quick.rejectsAlike(ops, bindings, kindEnds, spec, reasons);
@@ -93,7 +102,9 @@ final class ActionTable {
         return onlyObserves[action];
     }
 
-    /** Whether the operation helps to finish work in progress; see {@link Finishing#steps}. */
+    /**
+     * Whether the operation helps to finish work in progress, such as a half-done fork; see {@link Finishing#steps}.
+     */
     boolean finishes(int action) {
         return finishes[action];
     }

@@ -3,19 +3,26 @@ package dev.pagetwin.checker.model.explore;
 import dev.pagetwin.checker.model.explore.engine.Fingerprint;
 
 /**
- * A cache of the states that have already been compared with the specification, each with its canonical key. Most steps
- * reach a cached state, and so skip both the comparison and the symmetry reduction. The key is the hash of the state
- * after symmetry reduction.
+ * Remembers the states in which an exhaustive search has already compared the implementation with the specification.
+ * The cache maps one 128-bit hash of a state to another:
  *
- * <p>The engine's set of visited keys cannot replace this cache. A key is computed mostly from the specification's
- * state, so an implementation that has gone wrong could have the key of a visited state.
+ * <ul>
+ *   <li>The {@link Fingerprint} is the hash of the full state, including the implementation's part.
+ *   <li>The <em>key</em> is the hash after symmetry reduction, which renumbers processes, frames and swap slots in a
+ *       standard order. The search engine visits one state for each key.
+ * </ul>
  *
- * <p>An entry has four words: the 128-bit {@link Fingerprint} of the full state, including the implementation's, and
- * the 128-bit key. The table is two-way set-associative: a state may be in either of two adjacent entries.
+ * <p>Most steps reach a cached state, and so skip both the comparison and the symmetry reduction. The engine's set of
+ * visited keys cannot replace this cache. A key is computed mostly from the specification's state, so an implementation
+ * that has gone wrong could have the key of a visited state.
  *
- * <p>All workers share one table without locking, each through its own instance of this class. An entry's first word is
- * XORed with its key, so an entry that two threads wrote at once matches no state. Writes during a resize may be lost,
- * which only costs another comparison.
+ * <p>The table is two-way set-associative: its entries form pairs. A fingerprint selects a <em>preferred</em> entry,
+ * and the state is either there or in the other entry of the pair, the <em>neighbour</em>.
+ *
+ * <p>All worker threads share one table without locking, each through its own instance of this class. So two threads
+ * may write one entry at once, and leave the fingerprint of one state with the key of another. To detect that, an entry
+ * stores the upper half of the fingerprint XORed with a checksum of the key. A mixed entry then matches no state.
+ * Writes during a resize may be lost, which only costs another comparison.
  */
 final class CheckedStateCache {
     private static final int INITIAL_ENTRIES = 1 << 14;
@@ -23,7 +30,7 @@ final class CheckedStateCache {
     /** Words per cache entry. */
     private static final int ENTRY_WORDS = 4;
 
-    // The words of an entry.
+    // The words of an entry: the two halves of the state's fingerprint, and the two halves of its key.
     private static final int STATE_HI = 0;
     private static final int STATE_LO = 1;
     private static final int KEY_HI = 2;
@@ -33,6 +40,8 @@ final class CheckedStateCache {
     private static final int GROWTH_DIVISOR = 4;
 
     private final Table shared;
+
+    /** The shared table's array, as of this worker's last lookup. */
     private long[] entries;
 
     /** The offset of the preferred entry for the state that was looked up last. */
@@ -53,15 +62,16 @@ final class CheckedStateCache {
             this.entries = new long[ENTRY_WORDS * Math.min(INITIAL_ENTRIES, max)];
         }
 
-        private synchronized void grow(long[] from) {
+        private synchronized void grow(long[] old) {
             // Do nothing if another worker has already grown the table, or if it has its maximum size.
-            if (from != entries || from.length / ENTRY_WORDS == maxEntries) {
+            if (old != entries || old.length / ENTRY_WORDS == maxEntries) {
                 return;
             }
-            long[] grown = new long[2 * from.length];
-            for (int i = 0; i < from.length; i += ENTRY_WORDS) {
-                int offset = evict(grown, offsetOf(grown, from[i + STATE_LO]));
-                System.arraycopy(from, i, grown, offset, ENTRY_WORDS);
+            long[] grown = new long[2 * old.length];
+            for (int i = 0; i < old.length; i += ENTRY_WORDS) {
+                int offset = offsetOf(grown, old[i + STATE_LO]);
+                moveToNeighbour(grown, offset);
+                System.arraycopy(old, i, grown, offset, ENTRY_WORDS);
             }
             entries = grown;
         }
@@ -82,22 +92,21 @@ final class CheckedStateCache {
         return new CheckedStateCache(shared);
     }
 
-    /** The offset of the preferred entry for a state whose fingerprint has this lower half. */
-    private static int offsetOf(long[] entries, long word) {
+    /** The offset of the preferred entry for a state, given the lower half of its fingerprint. */
+    private static int offsetOf(long[] entries, long fingerprintLo) {
         int capacity = entries.length / ENTRY_WORDS;
-        return ENTRY_WORDS * ((int) word & (capacity - 1));
+        return ENTRY_WORDS * ((int) fingerprintLo & (capacity - 1));
     }
 
-    /** Makes room at an offset: its entry moves to the neighbour, whose older entry is lost. Returns the offset. */
-    private static int evict(long[] entries, int offset) {
+    /** Makes room at an offset. If there is an entry, it overwrites its neighbour. */
+    private static void moveToNeighbour(long[] entries, int offset) {
         boolean isOccupied = entries[offset + STATE_LO] != 0;
         if (isOccupied) {
             System.arraycopy(entries, offset, entries, neighbourOf(offset), ENTRY_WORDS);
         }
-        return offset;
     }
 
-    /** The offset of the other entry of the same pair. */
+    /** The offset of the other entry of the same pair. The pairs are at the offsets 0 and 4, 8 and 12, and so on. */
     private static int neighbourOf(int offset) {
         return offset ^ ENTRY_WORDS;
     }
@@ -130,11 +139,11 @@ final class CheckedStateCache {
         return keyLo;
     }
 
-    /** Remembers the state that was looked up last, with its key. */
+    /** Adds a state with its key. The last call of {@link #lookUp} must have been for this state. */
     void add(Fingerprint state, long newKeyHi, long newKeyLo) {
         keyHi = newKeyHi;
         keyLo = newKeyLo;
-        evict(entries, lastOffset);
+        moveToNeighbour(entries, lastOffset);
         entries[lastOffset + STATE_HI] = state.hi() ^ keyChecksum();
         entries[lastOffset + STATE_LO] = state.lo();
         entries[lastOffset + KEY_HI] = keyHi;

@@ -29,31 +29,37 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Computes the successors of a state for {@link ContpteTieModel}, and checks each transition against
- * {@link ContpteBlocks}, the small specification (core) of contiguous PTEs. A state is here only a snapshot of the
- * implementation. No specification runs beside it, so the implementation alone decides which operations are rejected.
+ * Computes the successors of a state in the exhaustive search of {@link ContpteTieModel}. That search checks the
+ * implementation against the <em>core</em> {@link ContpteBlocks}, a small specification of contiguous PTEs. The full
+ * specification does not run, so a state is just a snapshot of the implementation.
  *
- * <p>For each operation, a {@link ContpteExplainer} must find steps of the core that match the operation's PTE writes
- * and TLB flushes. The core has only one bit that hardware sets, while a PTE has two. So each operation is matched
- * twice: once for the dirty bit, and once for the young bit.
+ * <p>The search engine first calls {@link #load} with a state. Then {@link #expand} runs each operation from this
+ * <em>loaded</em> state, and reports the successors to a {@link Sink}. An {@code action} is the number of an operation.
  *
- * <p>If the preset has races, each operation is taken again with a store by another CPU, once before each read and each
- * write of a PTE in the blocks that the operation writes. If the preset has aging (the kernel clears young bits), a
- * load races in the same way.
+ * <p>A {@link ContpteExplainer} must <em>explain</em> each operation: it must find steps of the core that match the
+ * operation's PTE writes and TLB flushes. The core has only one bit that hardware sets, while a PTE has two. So each
+ * operation is explained twice: once for the dirty bit, and once for the young bit.
+ *
+ * <p>The preset (the configuration of the search) may enable races. Each operation then runs again, while another CPU
+ * stores to a page of a contpte block that the operation writes. The store is tried before each PTE access of the
+ * operation. If the preset also enables aging (the kernel clears young bits), a load is tried in the same way.
  */
 final class ContpteExpander extends MachineExpander {
     /**
-     * The state that is being expanded, as the core sees it when it tracks either the dirty or the young bit.
+     * The loaded state as the core sees it, for either the dirty or the young bit.
      *
      * @param reader translates the kernel's page tables into the core's terms
      * @param ptes the valid PTEs that the reader has found
      */
     private record CoreView(ContpteStates reader, Map<Address, Pte> ptes) {}
 
-    /** The effects of one run with a race. Runs with equal effects count as one transition. */
+    /** The effects of one run with a race. Of several runs with equal effects, only the first is checked. */
     private record RaceOutcome(List<HardwareEvent> events, Snapshot state) {}
 
-    /** The specification's state at boot, which {@link #load} needs to read the kernel's state as a machine. */
+    /**
+     * The specification's state at boot. To translate the kernel's state into a {@link Machine}, {@link #load} must
+     * copy a record of user space's stores from another {@code Machine}. This search ignores that record.
+     */
     private final Machine boot;
 
     private final Kernel kernel;
@@ -71,7 +77,7 @@ final class ContpteExpander extends MachineExpander {
 
     private final Fingerprint key = new Fingerprint();
 
-    /** The state that is being expanded. */
+    /** The implementation's snapshot of the loaded state. */
     private Snapshot loadedSnapshot;
 
     ContpteExpander(TieModel model, Design design) {
@@ -112,7 +118,7 @@ final class ContpteExpander extends MachineExpander {
         return TieModel.coreInvariantViolation(view.reader().coreWith(view.ptes()));
     }
 
-    /** A tie does not check progress. */
+    /** Always null: this search does not look for deadlocks or leaks. */
     @Override
     @Nullable
     Stall stall() {
@@ -128,6 +134,7 @@ final class ContpteExpander extends MachineExpander {
                 sink.violatingTransition(action, "throws " + e);
                 kernel.restore(loadedSnapshot);
             }
+            // Forget the race that takeAtEachMoment has recorded for this action.
             loaded.endVariant();
         }
     }
@@ -137,7 +144,7 @@ final class ContpteExpander extends MachineExpander {
         if (impl.run(actionTable.op(action)) instanceof Result.Rejected) {
             return;
         }
-        // These are the accesses of another CPU to the blocks that the operation has just written.
+        // The accesses that another CPU could have made to the contpte blocks that the operation has just written.
         Set<PteRace> races = settings.preset().hasRaces() ? impl.raceWindows().inWrittenBlocks() : Set.of();
         emitIfExplained(action, kernel.snapshot(loadedSnapshot), sink);
         for (PteRace race : races) {
@@ -155,8 +162,8 @@ final class ContpteExpander extends MachineExpander {
     }
 
     /**
-     * Takes an action with the racing access before its first PTE write, then before its second, and so on until
-     * the operation ends before the race. Then does the same for its PTE reads.
+     * Runs an operation many times. The other CPU's access comes before the operation's first PTE write, then before
+     * the second write, and so on until there are no more writes. Then does the same for the operation's PTE reads.
      */
     private void takeAtEachMoment(int action, PteRace race, Sink sink) {
         Set<RaceOutcome> outcomes = new HashSet<>();
@@ -166,14 +173,15 @@ final class ContpteExpander extends MachineExpander {
             do {
                 accessNumber++;
                 Op raced = new Raced(actionTable.op(action), race.at(beforeWrite, accessNumber));
-                // A failure is reported with this raced form of the operation.
+                // Record the race, so that a report of a failure names the operation together with its race.
                 loaded.beginVariant(raced);
                 kernel.restore(loadedSnapshot);
                 impl.run(raced);
                 RaceOutcome outcome = new RaceOutcome(impl.events(), kernel.snapshot(loadedSnapshot));
                 boolean hardwareSetBit = outcome.events().stream().anyMatch(HardwareEvent.Marked.class::isInstance);
                 // Skip a race that has set no bit, or whose outcome was seen at another moment.
-                if (hardwareSetBit && outcomes.add(outcome)) {
+                boolean isNewOutcome = hardwareSetBit && outcomes.add(outcome);
+                if (isNewOutcome) {
                     count(ContpteTieModel.RACED, sink);
                     emitIfExplained(action, outcome.state(), sink);
                 }
@@ -200,7 +208,7 @@ final class ContpteExpander extends MachineExpander {
         sink.count(ContpteTieModel.COUNTERS.indexOf(counterName));
     }
 
-    /** Emits a successor. There is no symmetry reduction, so its key is the hash of its encoding. */
+    /** Passes a successor to the engine, with the hash by which the engine recognises states that it has visited. */
     private void emit(int action, Snapshot state, Sink sink) {
         long[] words = new long[state.packedWords()];
         state.pack(words, 0);

@@ -10,16 +10,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Checks that the implementation does only what {@link ContpteBlocks} allows. That class is a <em>core</em>: a small
- * specification of one subsystem, here of blocks of contiguous PTEs. A check against a core is called a <em>tie</em>.
- * This tie searches the states of the implementation, because the full specification has no {@code PTE_CONT}.
+ * An exhaustive search that checks the implementation's PTE writes and TLB flushes against {@link ContpteBlocks}. That
+ * class is a <em>core</em>: a small specification of one subsystem, here of blocks of contiguous PTEs. The searches for
+ * the other cores run the full specification. This search runs the implementation instead, because the full
+ * specification has no {@code PTE_CONT}.
  *
  * <p>{@link ContpteExpander} takes every operation in every state, and matches it with steps of the core. To
  * <em>fold</em> a block is to set {@code PTE_CONT} in all its PTEs.
  *
- * <p>The tie shows that the writes are safe. It does not show that they do what was asked. For example, a fold may
+ * <p>The search shows that the writes are safe. It does not show that they do what was asked. For example, a fold may
  * wrongly change a PTE's page or permissions. That fold passes as long as the PTEs of the block agree with each other
- * afterwards. The tie does not see:
+ * afterwards. The search also does not see:
  *
  * <ul>
  *   <li>PMD mappings, and PTEs that are not valid, such as swap entries and {@code PROT_NONE};
@@ -28,13 +29,13 @@ import java.util.stream.Stream;
  *       code;
  *   <li>whether the TLB is flushed after the permissions of a valid PTE change, since the core's TLB has no
  *       permissions;
- *   <li>the states in the middle of a loop over a folded block, which is one step of the core;
+ *   <li>the states in the middle of a loop over a folded block, because the core does the whole loop in one step;
  *   <li>the contents of a TLB. The implementation has no TLB, so the core's step {@code walk}, which fills it, is never
  *       taken.
  * </ul>
  */
 public final class ContpteTieModel extends TieModel {
-    /** The counter of the transitions in which another CPU has set a bit in a PTE. */
+    /** The name of the counter for operations during which another CPU has set a bit in a PTE. */
     static final String RACED = "raced transitions";
 
     /** The names of the search's counters: one for each step of the core, and then {@link #RACED}. */
@@ -43,7 +44,11 @@ public final class ContpteTieModel extends TieModel {
 
     private final Design design;
 
-    /** @throws IllegalArgumentException unless the tie {@link #covers} the preset */
+    /**
+     * @param preset the size of the machine and the enabled operations
+     * @param design the implementation to check
+     * @throws IllegalArgumentException unless this search {@link #covers} the preset
+     */
     public ContpteTieModel(Preset preset, Design design) {
         super(
                 ExplorationSettings.wholePreset(preset, design, /* symmetry= */ false),
@@ -58,7 +63,8 @@ public final class ContpteTieModel extends TieModel {
      */
     public static boolean covers(Preset preset) {
         Bounds bounds = preset.bounds();
-        return bounds.cont() > 1 && bounds.profile().cpu().bbmLevel() < Cpu.BBM_WITHOUT_ABORTS;
+        int ptesPerBlock = bounds.cont();
+        return ptesPerBlock > 1 && bounds.profile().cpu().bbmLevel() < Cpu.BBM_WITHOUT_ABORTS;
     }
 
     @Override

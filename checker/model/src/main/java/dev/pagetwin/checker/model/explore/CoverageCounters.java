@@ -16,22 +16,26 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The coverage counters of an exhaustive search, which show what a passing search has really tested. The engine keeps
- * them in one flat array. This class defines the index and name of each, and {@link InvariantCoverage} updates most
- * of them. The array has these groups, in this order:
+ * The coverage counters of an exhaustive search, which show what a passing search has really tested. For example, a
+ * rule of the form "if A, then B" is only tested where its <em>precondition</em> A holds.
+ *
+ * <p>The search engine keeps the counters in one flat array. This class defines the index and name of each counter. The
+ * array has these groups, in this order:
  *
  * <ol>
  *   <li>for each invariant, how often its precondition held;
- *   <li>for each monitor (a rule about the hardware events of a step), how often its precondition held;
- *   <li>for each monitor whose violation is only a warning, to be reviewed by a human, how often it was broken;
- *   <li>for each progress property, the states that tested it;
- *   <li>for each race, the states in which it was under way; see {@link RaceCounters};
- *   <li>for each kind of operation and each reason, how often it was rejected;
+ *   <li>for each monitor (a rule about the PTE writes and TLB flushes of a step), how often its precondition held;
+ *   <li>for each monitor that only warns and asks for a human's review, how often it was broken;
+ *   <li>for each progress property (calls can finish, all memory can be freed), the states that tested it;
+ *   <li>for each race, such as a fork during a migration, the states in which it was under way;
+ *   <li>for each kind of operation and each reason to reject it, how often it was rejected for that reason;
  *   <li>single counters, from {@link #STUCK_STATES} on;
- *   <li>the design's own conditions, from {@link #FIRST_DESIGN_CONDITION} on.
+ *   <li>for each condition that the design (the implementation under test) asks the search to reach, the states in
+ *       which it held.
  * </ol>
  *
- * <p>Rejections, monitors and the invariants of steps are counted per step, the rest per state.
+ * <p>Rejections, monitors and invariants about steps are counted once per step. The rest is counted once per state,
+ * unless its comment says otherwise.
  */
 final class CoverageCounters {
     private static final int REASONS = Rejection.values().length;
@@ -58,23 +62,24 @@ final class CoverageCounters {
     /** States at the depth limit. */
     static final int STATES_AT_DEPTH_LIMIT = FIRST_OTHER + 1;
 
-    /** Failures that {@link ExplorationSettings#wantedFailures} filtered out. */
+    /** Failures that were ignored, because {@link ExplorationSettings#wantedFailures} asks for other failures. */
     static final int IGNORED_FAILURES = FIRST_OTHER + 2;
 
     /** Steps in which the design made a different choice than the reference implementation. */
     static final int STEPS_WITH_OTHER_CHOICE = FIRST_OTHER + 3;
 
-    /** States that needed a progress check of their own; see {@link ProgressProof}. */
+    /** States for which the cheap {@link ProgressProof} did not apply, so that progress needed a search of its own. */
     static final int PROGRESS_SEARCHED = FIRST_OTHER + 4;
 
-    /** States whose progress check gave up. */
+    /** States in which that search for progress gave up at its limit. */
     static final int PROGRESS_UNDECIDED = FIRST_OTHER + 5;
 
-    /** States in which all features of a preset such as {@code swap+fork} act on the same page. */
+    /** In a search that combines features, such as {@code swap+fork}: the states in which all act on the same page. */
     static final int FEATURES_TOGETHER = FIRST_OTHER + 6;
 
     /**
-     * States that use the extra room of an enlarged preset, such as two pages in swap at once; see {@link Widening}.
+     * In a search whose machine was enlarged to reach a goal, such as two pages in swap at once: the states that meet
+     * the goal. See {@link Widening}.
      */
     static final int WIDENING_GOAL_MET = FIRST_OTHER + 7;
 
@@ -98,18 +103,18 @@ final class CoverageCounters {
             }
         }
         names.addAll(List.of(
-                "stuck",
-                "cut",
-                "unwanted",
-                "differing",
-                "progress searched",
-                "progress undecided",
-                "together",
-                "wide"));
+                "stuck", // STUCK_STATES
+                "cut", // STATES_AT_DEPTH_LIMIT
+                "unwanted", // IGNORED_FAILURES
+                "differing", // STEPS_WITH_OTHER_CHOICE
+                "progress searched", // PROGRESS_SEARCHED
+                "progress undecided", // PROGRESS_UNDECIDED
+                "together", // FEATURES_TOGETHER
+                "wide")); // WIDENING_GOAL_MET
         return List.copyOf(names);
     }
 
-    /** Extracts from the values of all counters how often each property's precondition held, by the property's name. */
+    /** Given the values of all counters, returns how often the precondition of each rule held, by the rule's name. */
     static Map<String, Long> countsByPrecondition(List<Long> counters) {
         Map<String, Long> counts = new LinkedHashMap<>();
         for (int i = 0; i < Invariants.ALL.size(); i++) {
@@ -124,7 +129,7 @@ final class CoverageCounters {
         return counts;
     }
 
-    /** Extracts from the values of all counters how often each race occurred, by the race's name. */
+    /** Given the values of all counters, returns how often each race occurred, by the race's name. */
     static Map<String, Long> countsByRace(List<Long> counters) {
         Map<String, Long> counts = new LinkedHashMap<>();
         for (int i = 0; i < RaceCounters.NAMES.size(); i++) {

@@ -28,9 +28,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Tests the {@code @Symmetric} annotation of a design (an implementation under test). The annotation declares that the
- * design behaves alike however processes, frames and swap slots are numbered. The exhaustive search then visits only
- * one of all states that differ only in their numbering. That is safe only if the declaration is true, so
- * {@link PairModel} runs this test before the search:
+ * design behaves alike however processes, frames and swap slots are numbered. If several states differ only in their
+ * numbering, the exhaustive search then visits just one of them. That is safe only if the declaration is true, so
+ * this test runs before the search:
  *
  * <ol>
  *   <li>Draw a short random sequence of operations, and run it on the design.
@@ -39,9 +39,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Require the same result from each step.
  * </ol>
  *
- * <p>The search cannot renumber ids inside the design's own state. So the test also compares the design's saved state
- * between the two runs. If the saved states differ, the design stores ids of the renumbered kind. The search must then
- * keep apart any states that differ in those ids.
+ * <p>The test also finds out which kinds of id the design stores in its own data. The search needs to know that: it
+ * cannot renumber ids inside the design's data, so it must keep apart any states that differ in those ids. If the
+ * design's data differs between the two runs, the design stores ids of the renumbered kind.
  */
 final class DeclaredSymmetryCheck {
     private static final int RUNS = 8;
@@ -84,7 +84,7 @@ final class DeclaredSymmetryCheck {
         return stored;
     }
 
-    /** The result of one step of a run, and the design's saved state after it. */
+    /** The result of one step of a run, and a snapshot of the design's own data after the step. */
     private record RecordedStep(String result, long[] designState) {}
 
     /** Boots the design, takes the prefix without recording it, and records the other steps up to a failure. */
@@ -108,34 +108,35 @@ final class DeclaredSymmetryCheck {
     }
 
     /**
-     * Repeats a run with the ids of one kind renumbered. Returns whether the design's saved state then differs.
+     * Repeats a run with the ids of one kind renumbered. Returns whether the design's own data then differs.
      *
      * @throws BadInput if a step of the renumbered run gives another result
      */
     private boolean storesIds(int kind, List<Op> ops, List<RecordedStep> original) {
-        int[] newIds = randomRenaming(kind);
+        int[] newIds = randomRenumbering(kind);
         boolean isIdentity = IntStream.range(0, newIds.length).allMatch(id -> newIds[id] == id);
         if (isIdentity) {
             // There is only one valid numbering, so there is nothing to test.
             return false;
         }
         List<Op> prefix = kind == IdKinds.MM ? stepsToRenumberBootProcess(newIds[0]) : List.of();
-        List<Op> renamedOps = ops.stream().map(op -> renamed(op, kind, newIds)).toList();
-        List<RecordedStep> renamed = runAndRecord(prefix, renamedOps);
+        List<Op> renumberedOps =
+                ops.stream().map(op -> renumber(op, kind, newIds)).toList();
+        List<RecordedStep> renumbered = runAndRecord(prefix, renumberedOps);
         boolean statesDiffer = false;
-        int commonSteps = Math.min(original.size(), renamed.size());
+        int commonSteps = Math.min(original.size(), renumbered.size());
         for (int step = 0; step < commonSteps; step++) {
             String result = original.get(step).result();
-            String renamedResult = renamed.get(step).result();
-            if (!result.equals(renamedResult)) {
-                throw new BadInput("design " + design.name() + ": found " + renamedResult + " from "
-                        + OpText.of(renamedOps.get(step))
+            String renumberedResult = renumbered.get(step).result();
+            if (!result.equals(renumberedResult)) {
+                throw new BadInput("design " + design.name() + ": found " + renumberedResult + " from "
+                        + OpText.of(renumberedOps.get(step))
                         + " once the " + KIND_NAMES.get(kind) + " are renamed, expected "
                         + result
                         + " as @Symmetric declares; remove that, or use --symmetry off");
             }
             long[] designState = original.get(step).designState();
-            if (!Arrays.equals(designState, renamed.get(step).designState())) {
+            if (!Arrays.equals(designState, renumbered.get(step).designState())) {
                 statesDiffer = true;
             }
         }
@@ -149,7 +150,7 @@ final class DeclaredSymmetryCheck {
     }
 
     /** A random new number for each id of a kind, as an array from old ids to new ids. */
-    private int[] randomRenaming(int kind) {
+    private int[] randomRenumbering(int kind) {
         boolean hasLargeFoliosOrSeveralDevices = bounds.order() > 0 || bounds.devices() > 1;
         if (kind != IdKinds.MM && hasLargeFoliosOrSeveralDevices) {
             // The frames or slots of a large folio must stay together, and so must the slots of a device.
@@ -174,7 +175,7 @@ final class DeclaredSymmetryCheck {
     }
 
     /** The operation with each argument of this kind of id replaced by its new number. */
-    private static Op renamed(Op op, int kind, int[] newIds) {
+    private static Op renumber(Op op, int kind, int[] newIds) {
         List<@Nullable Object> values = new ArrayList<>();
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             Object value = arg.of(op);

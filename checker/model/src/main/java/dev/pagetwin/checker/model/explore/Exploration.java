@@ -11,12 +11,15 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs the exhaustive search that the {@link ExplorationSettings} describe. */
+/**
+ * Runs an exhaustive search, which visits every reachable state of a small machine. The {@link ExplorationSettings} say
+ * whether it runs the specification alone, or compares it with a design (an implementation under test).
+ */
 public final class Exploration {
     private Exploration() {}
 
     /**
-     * A search back end, local or distributed.
+     * A search back end, which runs in this process or on a cluster.
      *
      * @param <E> how the back end fails; a local search has no checked exception
      */
@@ -31,16 +34,18 @@ public final class Exploration {
     }
 
     /**
-     * Aborts a search that skips the invariants ({@link ExplorationSettings#trustsSpecification}), as soon as the
-     * design fails or makes a choice of its own. The search then starts again, with the invariants.
+     * Aborts a search that skips the invariants, so that it starts again with them. A search may skip them while the
+     * design stays in the specification's states, which are known to satisfy them; see {@link
+     * ExplorationSettings#trustsSpecification}. This exception is thrown as soon as the design fails, or makes another
+     * choice than the specification.
      */
     static final class DesignDiffers extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
 
-    /** Explores until all states are visited, a matching failure is found or a limit is reached. */
+    /** Explores until all states are visited, a failure that the settings ask for is found, or a limit is reached. */
     public static ExplorationResult run(ExplorationSettings settings, Options options) {
-        return run(settings, options, (model, watched) -> new Search(model, watched).run());
+        return run(settings, options, (model, searchOptions) -> new Search(model, searchOptions).run());
     }
 
     /**
@@ -53,16 +58,17 @@ public final class Exploration {
         long startNanos = System.nanoTime();
         AtomicLong peakBytes = new AtomicLong();
         PairModel model = new PairModel(settings);
-        Options watched = options.withObserver(progress -> {
+        Options optionsWithPeakTracking = options.withObserver(progress -> {
             peakBytes.accumulateAndGet(progress.memory(), Math::max);
             options.observer().at(progress);
         });
         SearchResult outcome;
         try {
-            outcome = searcher.search(model, watched);
+            outcome = searcher.search(model, optionsWithPeakTracking);
         } catch (DesignDiffers differs) {
             return run(settings.withTrustInSpecification(false), options, searcher);
         } catch (TraceNotRepeated e) {
+            // The failing steps behaved differently when they were taken again, so the design is not deterministic.
             Design design = settings.design();
             throw design == null ? e : design.exceptionForUnrepeatedFailure();
         }

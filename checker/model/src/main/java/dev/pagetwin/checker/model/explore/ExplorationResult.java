@@ -18,21 +18,21 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result and coverage of an exhaustive search.
+ * The result of an exhaustive search, and its coverage. The search has tested a <em>design</em> (an implementation) or
+ * the specification alone, in a <em>preset</em> (a machine size and a set of enabled operations).
  *
- * <p>Most methods read the {@link CoverageCounters} of the search, so that a report can say what a pass has not tested:
- * operations that never ran, races that never occurred, and properties whose preconditions never held. A
- * <em>preset</em> is the named configuration that was searched: the size of the machine and the enabled operations.
+ * <p>Most methods read the {@link CoverageCounters} of the search, so that a report can say what a passing search has
+ * not tested. For example, an operation may never have run. Or a <em>property</em> (a rule that the search checks) may
+ * have the form "if A, then B", and its <em>precondition</em> A may never have held.
  *
- * <p>A <em>property</em> is a rule that the search checks. It is only tested where its <em>precondition</em> holds. A
- * state can make <em>progress</em> if its calls can finish, and all memory can then be freed. A <em>rejection</em> is a
- * reason for which the specification refuses an operation. The <em>design</em> is the implementation under test.
+ * <p>The search also checks <em>progress</em>: from each state, the running calls can finish, and all memory can then
+ * be freed.
  *
  * @param settings the settings of the search: its preset, its design, and which failures it wants to find
  * @param outcome the raw result of the search engine: how it ended, and its counts
  * @param failingSteps a shortest operation sequence that fails, or null if none was found. Only failures selected by
  *     {@link ExplorationSettings#wantedFailures} count.
- * @param peakBytes peak memory use of the tables and queue
+ * @param peakBytes peak memory use of the engine's tables and queue
  * @param nanos elapsed nanoseconds
  */
 public record ExplorationResult(
@@ -43,11 +43,11 @@ public record ExplorationResult(
         long nanos) {
     /** Whether every reachable state was visited. */
     public boolean isExhausted() {
-        // The engine also reports EXHAUSTED if it ran out of states because those at the depth limit were not expanded.
+        // The engine does not know about the depth limit, so it also reports EXHAUSTED if that limit ended the search.
         return outcome.status() == SearchResult.Status.EXHAUSTED && statesAtDepthLimit() == 0;
     }
 
-    /** The kind of comparison with which a replay of {@link #failingSteps} shows the failure. */
+    /** How a replay of {@link #failingSteps} must compare the design with the specification to show the failure. */
     public Compare compareForReplay() {
         SearchResult.Violation violation = outcome.violation();
         // A replay sees a lack of progress only if it checks progress after each step.
@@ -85,7 +85,7 @@ public record ExplorationResult(
 
     /** The depth of the deepest state. */
     public int depth() {
-        // There is one level for each depth, starting with depth 0.
+        // The search is breadth-first, and has one level of states for each depth, starting with depth 0.
         return outcome.levels().size() - 1;
     }
 
@@ -109,7 +109,10 @@ public record ExplorationResult(
         return counter(CoverageCounters.STEPS_WITH_OTHER_CHOICE);
     }
 
-    /** The names of the monitors (rules for hardware events) that were broken, but only ask for a human's review. */
+    /**
+     * The names of the broken monitors that only warn: they ask for a human's review, and do not fail the search. A
+     * monitor is a rule about the PTE writes and TLB flushes of a step.
+     */
     public List<String> monitorsBrokenForReview() {
         List<String> names = new ArrayList<>();
         for (int i = 0; i < Monitors.FOR_REVIEW.size(); i++) {
@@ -120,14 +123,17 @@ public record ExplorationResult(
         return List.copyOf(names);
     }
 
-    /** The number of states in which all features of a preset such as {@code swap+fork} act on the same page. */
+    /**
+     * A preset may combine features, as {@code swap+fork} does. This is the number of states in which all its features
+     * act on the same page.
+     */
     public long statesWithFeaturesTogether() {
         return counter(CoverageCounters.FEATURES_TOGETHER);
     }
 
     /**
-     * Whether the search of a preset such as {@code swap+fork} visited every state, and the features acted on the same
-     * page in none of them.
+     * Whether the search has failed to test the preset's combination of features: it visited every state, and they
+     * never acted on the same page.
      */
     public boolean featuresNeverTogether() {
         return isExhausted()
@@ -155,10 +161,14 @@ public record ExplorationResult(
         return outcome.counters().get(number);
     }
 
-    /** Coverage counts by name: property preconditions, races, and the rejections that were given. */
+    /**
+     * Coverage counts by name: how often each precondition held, each race occurred, and each operation was rejected
+     * for each reason.
+     */
     public Map<String, Long> coverageCounts() {
         Map<String, Long> counts = new TreeMap<>();
-        // The counters are numbered in this order: preconditions and races, then rejections, then all others.
+        // The counters for preconditions and races come first, and then those for rejections. STUCK_STATES is the first
+        // counter after them.
         int endOfRejections = CoverageCounters.STUCK_STATES;
         for (int i = 0; i < endOfRejections; i++) {
             // Most pairs of an operation and a reason cannot occur, so rejections with a count of 0 are left out.
@@ -213,7 +223,7 @@ public record ExplorationResult(
         return namesWithZeroCount(counts);
     }
 
-    /** Races that never occurred. */
+    /** The races that never occurred. A race is two activities in progress at once, such as a fork and a migration. */
     public List<String> racesNeverReached() {
         return namesWithZeroCount(CoverageCounters.countsByRace(outcome.counters()));
     }

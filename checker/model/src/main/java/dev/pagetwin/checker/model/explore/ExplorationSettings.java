@@ -14,17 +14,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param preset the size of the machine and the enabled operations
  * @param design the implementation to compare with the specification, or null for the specification alone
- * @param compare how the design is judged. {@link Compare#STATE} and {@link Compare#REFINEMENT} both check progress
- *     too. {@link Compare#PROGRESS} checks it directly in every state, and so finds the nearest state that stalls
- * @param symmetry whether to merge states that differ only in the numbering of ids; sound only if the design does not
- *     depend on that numbering
+ * @param compare how strictly the design is compared with the specification. In every mode, the search also looks for
+ *     deadlocks and leaks. Usually a shortcut spares most states that test. {@link Compare#PROGRESS} tests every state,
+ *     and so finds the shortest way to a deadlock or leak
+ * @param symmetry whether to use symmetry reduction, which merges states that differ only in the numbering of
+ *     processes, frames and swap slots. This is sound only if the design does not depend on that numbering
  * @param depth the maximum number of steps, or {@link #NO_DEPTH_LIMIT}
- * @param maxStates the number of states beyond which no further level is expanded
+ * @param maxStates once the breadth-first search has found more states than this, it does not go on to the next depth
  * @param wantedFailures selects the failures that end the search; the search ignores other failures, and does not go
  *     past them
- * @param trustsSpecification whether to save time by skipping the invariants for as long as the design stays exactly in
- *     the specification's states, where they would only judge the specification. Their preconditions are then not
- *     counted
+ * @param trustsSpecification whether to save time by assuming that the specification's own states satisfy the
+ *     invariants. The search then neither checks the invariants nor counts their coverage. If the design ever leaves
+ *     the specification's states, the search starts again without this assumption
  */
 public record ExplorationSettings(
         Preset preset,
@@ -39,31 +40,40 @@ public record ExplorationSettings(
     public static final int NO_DEPTH_LIMIT = Integer.MAX_VALUE;
 
     /**
-     * Explores a whole preset up to the first divergence. Disables symmetry reduction with contpte blocks, which depend
-     * on actual PFNs, and with dynamic tag storage unless both the design and the preset treat the pages of a block
-     * alike.
+     * Settings that explore a whole preset, up to the first failure. Even if {@code symmetry} is true, symmetry
+     * reduction stays off where the numbers of frames matter:
+     *
+     * <ul>
+     *   <li>A design on a machine with contpte blocks needs contiguous PFNs.
+     *   <li>With dynamic tag storage, the tags of several frames share one block of reserved RAM. Those frames are
+     *       interchangeable only if both the design and the preset treat them alike.
+     * </ul>
      */
     public static ExplorationSettings wholePreset(Preset preset, @Nullable Design design, boolean symmetry) {
         boolean usesContpte = design != null && preset.bounds().cont() > 0;
-        boolean pagesAlike = (design == null || design.treatsPagesOfBlockAlike()) && !namesFrames(preset);
-        boolean framesMatterForTagStorage = !preset.bounds().regions().isEmpty() && !pagesAlike;
+        boolean treatsFramesAlike = (design == null || design.treatsPagesOfBlockAlike()) && !namesFrames(preset);
+        boolean hasDynamicTagStorage = !preset.bounds().regions().isEmpty();
+        boolean framesMatterForTagStorage = hasDynamicTagStorage && !treatsFramesAlike;
         return new ExplorationSettings(
                 preset,
                 design,
                 Compare.STATE,
                 symmetry && !usesContpte && !framesMatterForTagStorage,
                 NO_DEPTH_LIMIT,
-                Long.MAX_VALUE,
-                divergence -> true,
+                /* maxStates= */ Long.MAX_VALUE,
+                /* wantedFailures= */ divergence -> true,
                 /* trustsSpecification= */ false);
     }
 
-    /** Whether the preset disables an operation for particular frames, with an entry such as {@code fault page=p1}. */
+    /**
+     * Whether the preset singles out a frame. {@link Preset#frozen} lists what the preset disables, and an entry such
+     * as {@code fault page=p1} disables an operation for only one frame.
+     */
     private static boolean namesFrames(Preset preset) {
         return preset.frozen().stream().anyMatch(entry -> entry.matches(".*=p\\d+"));
     }
 
-    /** A copy that reports only matching divergences. */
+    /** A copy with another {@link #wantedFailures}. */
     public ExplorationSettings onlyMatching(Predicate<Divergence> value) {
         return new ExplorationSettings(preset, design, compare, symmetry, depth, maxStates, value, trustsSpecification);
     }
@@ -91,7 +101,7 @@ public record ExplorationSettings(
         return new ExplorationSettings(preset, design, compare, symmetry, depth, maxStates, wantedFailures, trusts);
     }
 
-    /** The design's own conditions that the search must reach. */
+    /** The names of the conditions that the design declares, each of which should hold in some state of the search. */
     public List<String> designConditions() {
         return design == null ? List.of() : design.conditionsToReach();
     }

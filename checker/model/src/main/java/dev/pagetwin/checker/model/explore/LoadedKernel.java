@@ -4,8 +4,9 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
 
 /**
- * The implementation's half of the state that a {@link PairExpander} is expanding. Every step starts from this state,
- * so this class keeps a snapshot of it, and returns the kernel to it between steps.
+ * Lets an exhaustive search try many steps from one state of the implementation, a model {@link Kernel}. The search
+ * ({@link PairExpander}) loads a state, and takes every possible step from it. This class keeps a snapshot of that
+ * <em>loaded</em> state, and returns the kernel to it between steps.
  */
 final class LoadedKernel {
     private final Kernel kernel;
@@ -22,7 +23,7 @@ final class LoadedKernel {
         this.loadedSnapshot = bootSnapshot;
     }
 
-    /** Returns the kernel to its state at boot, and returns that state. */
+    /** Puts the kernel into its state at boot, and returns the snapshot of that state. */
     Snapshot restoreBootState() {
         kernel.restore(bootSnapshot);
         return bootSnapshot;
@@ -39,7 +40,7 @@ final class LoadedKernel {
         kernel.restore(loadedSnapshot);
     }
 
-    /** Returns the kernel to the loaded state if it may have left it, and assumes that the step will change it. */
+    /** Returns the kernel to the loaded state if it may have left it. Assumes that the next step changes the kernel. */
     void prepareForStep() {
         if (mayHaveChanged) {
             restore();
@@ -65,7 +66,7 @@ final class LoadedKernel {
         return snapshot == loadedSnapshot;
     }
 
-    /** The design's own part of the kernel's state now. */
+    /** A copy of the current data of the design, the replaceable part of the kernel that is under test. */
     long[] saveDesignState() {
         return kernel.designState().save();
     }

@@ -7,12 +7,12 @@ import dev.pagetwin.spec.op.Op;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The state of the specification that a {@link MachineExpander} is expanding, with its depth. This class also knows
- * which operation is being taken from that state.
+ * The state of the specification that an exhaustive search has loaded, in order to take every operation from it. This
+ * class also knows the state's depth, and which operation is being taken.
  *
- * <p>The engine knows an operation only by its number in the {@link ActionTable}, its <em>action</em>. One action may
- * be taken several times in a state: undisturbed, with a racing access of another CPU, or with another allocation
- * failing. Such a changed form of an action's operation is called a <em>variant</em>.
+ * <p>The search engine knows an operation only by its number in the {@link ActionTable}, its <em>action</em>. One
+ * action may be taken several times in a state: undisturbed, with a racing access of another CPU, or with another
+ * allocation failing. Such a changed form of an action's operation is called a <em>variant</em>.
  */
 final class LoadedState {
     /** The initial state is emitted like a successor of a state at this depth. */
@@ -66,7 +66,7 @@ final class LoadedState {
         return depth + 1;
     }
 
-    /** Makes the next successor the initial state, at depth 0. */
+    /** Call this before emitting the initial state, so that {@link #successorDepth} gives 0 for that state. */
     void moveBeforeInitialState() {
         depth = DEPTH_BEFORE_INITIAL_STATE;
     }

@@ -11,9 +11,13 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The base of all expanders in this package. An expander loads one encoded state from the search engine, and emits its
- * successors. This class has what they all share: it decodes the specification's part of the state, checks its
- * invariants and its progress, and emits successors that have no other part.
+ * The base class of the expanders of an exhaustive search. An expander loads one encoded state from the search engine,
+ * takes every operation in it, and emits the successors to a {@link Sink}. An {@code action} is the number of an
+ * operation.
+ *
+ * <p>A state may have two parts: the specification's {@link Machine}, and a snapshot of the implementation. This class
+ * decodes the {@code Machine} and checks its invariants. It also checks <em>progress</em>: the state's running calls
+ * can finish, and all memory can then be freed.
  */
 abstract class MachineExpander implements Expander {
     /** The action with which the initial state is emitted. The engine ignores it. */
@@ -26,7 +30,7 @@ abstract class MachineExpander implements Expander {
     final CheckedStateCache checkedStates;
     final InvariantCoverage coverage;
 
-    /** Saves most calls of {@link #checkProgress}, by finding a step that leaves less work to do. */
+    /** Proves progress cheaply for most states, which then need no {@link #checkProgress}. */
     final ProgressProof progressProof;
 
     MachineExpander(ExplorationSettings settings, ActionTable actionTable, CheckedStateCache checkedStates) {
@@ -50,10 +54,10 @@ abstract class MachineExpander implements Expander {
         return broken.isEmpty() ? null : "breaks " + String.join(", ", broken);
     }
 
-    /** Describes why the loaded state cannot finish its calls and free its memory; null if it can. */
+    /** Searches for progress from the loaded state. Returns null on success, and otherwise describes the problem. */
     abstract @Nullable Stall stall();
 
-    /** Checks that the loaded state can make progress (is not deadlocked), and reports the result to the sink. */
+    /** Checks that the loaded state can make progress, and reports the result to the sink. */
     final void checkProgress(Sink sink) {
         sink.count(CoverageCounters.PROGRESS_SEARCHED);
         Stall stall = stall();
@@ -61,6 +65,7 @@ abstract class MachineExpander implements Expander {
             return;
         }
         if (!stall.isProven()) {
+            // The search for progress has given up at its limit, so nothing is known about this state.
             sink.count(CoverageCounters.PROGRESS_UNDECIDED);
         } else if (settings.wantedFailures().test(stall.toDivergence(loaded.depth()))) {
             sink.stateStalls(stall.text());
@@ -69,7 +74,10 @@ abstract class MachineExpander implements Expander {
         }
     }
 
-    /** Emits a successor in a search without an implementation. */
+    /**
+     * Emits a successor in a search without an implementation. The engine visits one state for each <em>key</em>.
+     * Without symmetry reduction, the key is just the state's fingerprint: the hash of its encoding.
+     */
     final void emitSpecification(int action, Machine after, Sink sink) {
         Bits encoding = encoder.encode(after);
         long[] words = encoding.array();
@@ -80,6 +88,9 @@ abstract class MachineExpander implements Expander {
             sink.successor(action, fingerprint.hi(), fingerprint.lo(), words, 0, length);
             return;
         }
+        // With symmetry reduction, the key is the hash after the canonicalizer has renumbered the ids in a standard
+        // order. That is slow, so the key is cached by fingerprint. Both lookUp and add select the key for keyHi and
+        // keyLo.
         if (!checkedStates.lookUp(fingerprint)) {
             Fingerprint key = encoder.keyOf(canonicalizer.canonicalEncoding(/* hidden= */ null));
             checkedStates.add(fingerprint, key.hi(), key.lo());

@@ -9,15 +9,19 @@ import dev.pagetwin.spec.Machine;
 import java.util.Arrays;
 
 /**
- * Encodes a successor that has both a specification and an implementation, and passes it to the engine.
- * {@link PairStepJudge} calls {@link #encode} first, and then one of the methods that emit. An encoded state holds its
- * depth (if that is limited), the specification's state and a snapshot of the implementation.
+ * Encodes a successor state of an exhaustive search, and passes it to the search engine's {@link Sink}. The state is a
+ * pair: the specification's state and a snapshot of the implementation. If the search has a depth limit, the encoding
+ * also holds the depth.
+ *
+ * <p>{@link PairStepJudge} calls {@link #encode} first, and then one of the methods that emit. Their {@code action} is
+ * the number of the operation that has led to the successor. The engine also needs the successor's <em>key</em>, the
+ * hash by which it recognises states that it has visited.
  */
 final class PairEmitter {
     private final SuccessorEncoder specEncoder;
     private final PairSymmetry symmetry;
 
-    /** The states in which the quick checks have found that both halves agree. */
+    /** The states in which the implementation was already found to agree with the specification, with their keys. */
     private final CheckedStateCache checkedStates;
 
     // The successor that was encoded last: its encoding, and the hash of that encoding.
@@ -31,7 +35,7 @@ final class PairEmitter {
         this.checkedStates = checkedStates;
     }
 
-    /** Encodes a successor. The kernel must stay in this state until the successor is emitted. */
+    /** Encodes a successor. The implementation must stay in this state until the successor is emitted. */
     void encode(Machine spec, Snapshot snapshot) {
         Bits specEncoding = specEncoder.encode(spec);
         int specWords = specEncoding.words();
@@ -59,6 +63,7 @@ final class PairEmitter {
             Fingerprint key = computeKey();
             checkedStates.add(fingerprint, key.hi(), key.lo());
         }
+        // The cache now gives the key of the state that it has just found or added.
         sink.successor(action, checkedStates.keyHi(), checkedStates.keyLo(), words, 0, length);
     }
 
@@ -68,8 +73,9 @@ final class PairEmitter {
     }
 
     /**
-     * The hash by which the engine recognises the successor. With symmetry reduction, states that differ only in their
-     * numbering get the same key.
+     * The key of the encoded successor. Without symmetry reduction, this is just the hash of its encoding. With
+     * symmetry reduction, states that differ only in the numbering of processes, frames and swap slots get the same
+     * key.
      */
     private Fingerprint computeKey() {
         Canonicalizer canonicalizer = specEncoder.canonicalizer();

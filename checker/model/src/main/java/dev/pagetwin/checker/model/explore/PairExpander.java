@@ -22,20 +22,21 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Computes the successors of a state for the exhaustive search of an implementation, and reports them to a
- * {@link Sink}. Each state is a pair: a state of the specification, and a state of a model {@link Kernel} that runs the
- * design under test. The two agree in every loaded state, so it suffices to compare them after each step.
+ * Computes the successors of a state in the exhaustive search of a design (an implementation under test), and reports
+ * them to the search engine's {@link Sink}. Each state is a pair: a state of the specification, and a state of a model
+ * {@link Kernel} that runs the design.
  *
- * <p>An <em>action</em> is the number of an operation in the {@link ActionTable}. {@link #expand} does this for a
- * state:
+ * <p>The engine first calls {@link #load} with a state. The two halves of this <em>loaded</em> state are known to
+ * agree. Then {@link #expand} tries each <em>action</em>, which is the number of an operation in the {@link
+ * ActionTable}:
  *
  * <ol>
- *   <li>It runs all operations that the specification rejects on the implementation as one batch, and checks once that
- *       they were rejected too and changed nothing.
- *   <li>It takes each allowed operation on both, and has {@link PairStepJudge} compare them and emit the successor.
- *   <li>It takes <em>variants</em> of the operation: with each allocation failing in turn, and with an access of
- *       another CPU racing at each PTE read and write (see {@link RacedStepRunner}).
- *   <li>It checks that the state can make progress: its calls can finish, and its memory can be freed.
+ *   <li>The specification rejects some operations in this state. The implementation runs these as one batch. It must
+ *       reject them too, and must not change its state.
+ *   <li>Both sides take each allowed operation. {@link PairStepJudge} compares them, and emits the successor.
+ *   <li>Both sides also take <em>variants</em> of the operation: with each allocation failing in turn, and with another
+ *       CPU's access before each PTE read and write (see {@link RacedStepRunner}).
+ *   <li>The state must be able to make <em>progress</em>: its calls can finish, and its memory can be freed.
  * </ol>
  */
 final class PairExpander extends MachineExpander {
@@ -45,23 +46,30 @@ final class PairExpander extends MachineExpander {
     /** The checker's view of the kernel, through which steps are run and states are read. */
     private final Implementation impl;
 
+    /** Cheap checks that accept nearly all steps. Only a step that they do not accept is judged in full. */
     private final QuickChecks quick;
+
     private final PairStepJudge judge;
     private final RacedStepRunner racedSteps;
     private final Machine bootMachine;
 
-    /** For each action, the ordinal of its rejection in the loaded state, or {@link QuickChecks#ENABLED}. */
+    /**
+     * For each action, the ordinal of the {@link Rejection} that the specification gives in the loaded state, or
+     * {@link QuickChecks#ENABLED} if the action is allowed.
+     */
     private final int[] rejections;
 
-    /** Whether the design may make a different choice than the specification, as long as that choice is safe. */
+    /**
+     * Whether <em>refinement</em> is allowed: the design may make another choice than the specification, if it is safe.
+     */
     private final boolean allowsRefinement;
 
     /** The number of allocations that the current action attempted when it was taken without a variant. */
     private int allocationsOfAction;
 
     /**
-     * @param storedIds the kinds of id (process, frame, slot) that the design keeps in its own state, where symmetry
-     *     reduction cannot renumber them; null if the design does not declare these kinds
+     * @param storedIds the kinds of id (process, frame, slot) that the design keeps in its own data. The search merges
+     *     states that differ only in their numbering, but cannot renumber these ids. Null if the kinds are not known
      */
     PairExpander(
             ExplorationSettings settings,
@@ -102,11 +110,13 @@ final class PairExpander extends MachineExpander {
     }
 
     /**
-     * Checks the invariants of the loaded state. With refinement, the step that reached the state has judged it
-     * already, and the invariants run only for their coverage counters.
+     * Returns the invariants that the loaded state breaks, or null. If refinement is allowed, the result is always
+     * null, because the state was already checked with the step that reached it. The invariants then run only to count
+     * their coverage.
      */
     @Override
     public @Nullable String violation() {
+        // Such a search assumes that the specification's states satisfy the invariants.
         if (settings.trustsSpecification()) {
             return null;
         }
@@ -135,12 +145,14 @@ final class PairExpander extends MachineExpander {
         }
         racedSteps.beginState();
         progressProof.beginState(loaded.machine(), sink);
-        // This call also fills in the array of rejections.
-        boolean rejectsAlike = actionTable.rejectsAlike(quick, loaded.machine(), rejections);
-        if (!rejectsAlike || !kernel.isInLoadedState()) {
+        // Run the batch of rejected operations. This also fills in the array of rejections.
+        boolean implementationRejectsToo = actionTable.rejectsAlike(quick, loaded.machine(), rejections);
+        if (!implementationRejectsToo || !kernel.isInLoadedState()) {
             checkEachRejection(sink);
         }
         takeEnabledActions(sink);
+        // Usually one of the steps has brought the state closer to freeing all memory, which makes the check
+        // unnecessary.
         if (!alwaysChecksProgress && !progressProof.isProven()) {
             checkProgress(sink);
         }
@@ -223,15 +235,18 @@ final class PairExpander extends MachineExpander {
         kernel.prepareForStep();
         Op op = loaded.currentOp(action);
         Outcome spec = op.step(loaded.machine());
-        // Run the step on the implementation, and check its result and its hardware events. If they are correct, this
-        // gives a bit mask of the monitors (rules about hardware events) that have applied.
+        // Run the step on the implementation, and check its result, its PTE writes and its TLB flushes. The answer is
+        // WRONG, or else a bit mask for coverage: it says which monitors (rules about those writes and flushes) have
+        // applied.
         int appliedMonitors = quick.runAndCheckEvents(actionTable.binding(action), op, loaded.machine(), spec.result());
         if (!loaded.isTakingVariant()) {
             allocationsOfAction = impl.allocationsOfLastStep();
         }
         // Find the races now, before further steps overwrite the record of this step.
         RacedStepRunner.OpenRaces races = racedSteps.racesOfLastStep();
-        if (appliedMonitors != QuickChecks.WRONG && judge.emitIfQuickChecksPass(action, spec, sink)) {
+        boolean passedQuickChecks =
+                appliedMonitors != QuickChecks.WRONG && judge.emitIfQuickChecksPass(action, spec, sink);
+        if (passedQuickChecks) {
             CoverageCounters.countMonitors(appliedMonitors, sink);
             progressProof.noteTransition(loaded.machine(), action, spec.machine());
         } else {
@@ -259,8 +274,8 @@ final class PairExpander extends MachineExpander {
             if (allocations < nth) {
                 break;
             }
-            // If the specification still succeeds, it never reaches the nth allocation. The design does reach it and
-            // would fail, and only refinement allows the two results to differ.
+            // If the specification succeeds despite the injected failure, it makes fewer than n allocations. The design
+            // makes more, and so would fail. Only refinement allows that difference, so otherwise skip these variants.
             if (!allowsRefinement && succeedsInSpecification(failsFromNth)) {
                 break;
             }

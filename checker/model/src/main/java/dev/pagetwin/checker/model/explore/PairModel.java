@@ -12,15 +12,18 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Presents the {@link ExplorationSettings} of a search to the search engine as a {@link Model}. A state of the
- * search holds the specification's state. If the settings name a design, it also holds the implementation's state.
- * {@link SpecExpander} or {@link PairExpander} computes the successors.
+ * Describes an exhaustive search to the generic search engine, as a {@link Model} of states and actions. A state holds
+ * the specification's state, and {@link SpecExpander} computes its successors. If the {@link ExplorationSettings} name
+ * a design (an implementation under test), a state is a pair that also holds the implementation's state. {@link
+ * PairExpander} then computes the successors.
  *
- * <p>An <em>operation</em> ({@link Op}) is a transition of the specification, with its arguments. The engine knows it
- * only by a number, its <em>action</em>. A <em>step</em> is one execution of an operation in a trace.
+ * <p>The engine knows an operation ({@link Op}) only by a number, its <em>action</em>.
  */
 public final class PairModel implements Model {
-    /** The capacity of {@link #checkedStates}: a sixteenth of the heap, at 32 bytes per state. */
+    /**
+     * The capacity of {@link #checkedStates}: as many entries of 32 bytes as fit in a sixteenth of the heap, rounded
+     * down to a power of two, and at most 2^26.
+     */
     private static final int MAX_CHECKED_STATES =
             (int) Math.min(1 << 26, Long.highestOneBit(Runtime.getRuntime().maxMemory() / 16 / 32));
 
@@ -30,8 +33,9 @@ public final class PairModel implements Model {
     private final List<String> counters;
 
     /**
-     * The states that were checked recently. A step that reaches one of them again saves the comparison of the
-     * implementation with the specification, and the symmetry reduction.
+     * The states in which the implementation was recently compared with the specification. A step that reaches one of
+     * them again skips that comparison. It also skips symmetry reduction, which renumbers the ids of a state in a
+     * standard order.
      */
     private final CheckedStateCache checkedStates;
 
@@ -42,8 +46,8 @@ public final class PairModel implements Model {
     private final @Nullable BitSet storedIdKinds;
 
     /**
-     * @throws IllegalArgumentException if the preset has too many operations
-     * @throws BadInput if the design declares a symmetry that it lacks
+     * @throws IllegalArgumentException if the settings enable too many operations
+     * @throws BadInput if the design is declared {@code @Symmetric}, but depends on the numbering of ids
      */
     public PairModel(ExplorationSettings settings) {
         this(settings, MAX_CHECKED_STATES);
@@ -51,7 +55,7 @@ public final class PairModel implements Model {
 
     /**
      * @param capacity the capacity of {@link #checkedStates}, a power of two. It affects only the speed of the search,
-     *     and not how many states and transitions it finds
+     *     and not how many states it finds
      */
     PairModel(ExplorationSettings settings, int capacity) {
         this.checkedStates = new CheckedStateCache(capacity);
@@ -123,8 +127,9 @@ public final class PairModel implements Model {
     }
 
     /**
-     * The steps of a trace, ready for a replay. An action has variants: its operation may run alone, with a race, or
-     * with a failing allocation. The trace does not record which variant was taken, so each step is expanded again.
+     * Converts the engine's path to a failure into operations that can be replayed. The trace records only the action
+     * of each step. It does not say whether the operation ran alone, with a race or with a failing allocation. To find
+     * that out, the successors of each state on the path are computed again.
      */
     List<Op> steps(ShortestTrace trace) {
         return TraceVariantFinder.stepsOf(trace, newExpander());

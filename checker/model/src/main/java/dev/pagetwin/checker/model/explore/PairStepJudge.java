@@ -16,8 +16,10 @@ import dev.pagetwin.spec.op.Op;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Judges a step that the implementation has just taken in an exhaustive search, and emits its successor or reports its
- * failure. {@link PairExpander} and {@link RacedStepRunner} call it. There are two tiers:
+ * Judges a step that the design (the implementation under test) has just taken in an exhaustive search. If the step is
+ * correct, emits the successor state to the search engine's {@link Sink}. Otherwise reports the failure there. Each
+ * step starts from the <em>loaded</em> state, and its {@code action} is the number of its operation. There are two
+ * tiers:
  *
  * <ol>
  *   <li>{@link #emitIfQuickChecksPass} accepts nearly all steps cheaply.
@@ -39,15 +41,19 @@ final class PairStepJudge {
     private final QuickChecks quick;
     private final StepChecker checker;
 
-    /** Evaluates the properties for {@link #checker}, and remembers which monitors applied to the last step. */
+    /** Evaluates the rules for {@link #checker}, and remembers for coverage which of them applied to the last step. */
     private final Oracle oracleOfChecker = new Oracle();
 
-    /** Whether a step from the loaded state has changed it, or was not accepted by the quick checks. */
+    /**
+     * Whether some step has changed the loaded state, or was not accepted by the quick checks. If this is still false
+     * after all steps, the state counts as stuck.
+     */
     private boolean hasSeenChange;
 
     /**
-     * The state after the current step, if the quick checks have refused that state; otherwise null. The checks are
-     * later repeated on it. If they then accept it, the design is not deterministic.
+     * The specification's state after the current step, if the quick checks found that the implementation does not
+     * match it; otherwise null. {@link #acceptRefined} repeats that comparison, to detect a design that is not
+     * deterministic.
      */
     private @Nullable Machine stateRefusedByQuickChecks;
 
@@ -63,7 +69,8 @@ final class PairStepJudge {
         this.progressProof = search.progressProof();
         this.emitter = emitter;
         this.quick = search.quick();
-        // The checker never gets Compare.PROGRESS, because the expander checks progress itself, once for each state.
+        // Even with Compare.PROGRESS, this checker does not look for deadlocks. PairExpander does that once for each
+        // state.
         Compare compare = allowsRefinement ? Compare.REFINEMENT : Compare.STATE;
         this.checker = new StepChecker(search.impl(), compare, oracleOfChecker);
     }
@@ -76,7 +83,7 @@ final class PairStepJudge {
         return hasSeenChange;
     }
 
-    /** Emits the initial state without comparing its halves: its first step reports any mismatch. */
+    /** Emits the initial state without comparing the two models. A mismatch shows after the first step from it. */
     void emitInitialState(Machine spec, Snapshot snapshot, Sink sink) {
         emitter.encode(spec, snapshot);
         emitter.emitAndCache(MachineExpander.ACTION_OF_INITIAL_STATE, emitter.lookUpInCache(), sink);
@@ -93,24 +100,26 @@ final class PairStepJudge {
             return false;
         }
         Machine spec = allowed.machine();
-        // Where the specification leaves a choice, follow the design. The result is spec itself if the design has
-        // chosen alike, a changed copy if it has chosen differently, and null if the design throws.
+        // Where several PTEs share a TLB entry, the design may mark more of them dirty than the specification does.
+        // Copy those extra bits. The result is spec itself if there are none, and null if the design throws.
         Machine next = quick.withSpreadDirtyBits(spec);
         if (next == null) {
             return false;
         }
-        boolean designChoseDifferently = next != spec;
-        if (designChoseDifferently) {
+        boolean hasExtraDirtyBits = next != spec;
+        if (hasExtraDirtyBits) {
             restartSearchIfInvariantsAreSkipped();
         }
         Snapshot after = kernel.currentSnapshot();
-        if (designChoseDifferently && !quick.isConsistent(spec)) {
+        // Apart from the extra dirty bits, the implementation must match the specification's own state.
+        if (hasExtraDirtyBits && !quick.isConsistent(spec)) {
             return false;
         }
         boolean isKernelUnchanged = kernel.isLoadedSnapshot(after);
         kernel.setMayHaveChanged(!isKernelUnchanged);
         boolean isUnchanged = isKernelUnchanged && (next == loaded.machine() || next.equals(loaded.machine()));
-        // Snapshots omit some of the kernel's counters, so those need a check of their own.
+        // The kernel keeps some counters for speed, such as its number of PMD mappings. Snapshots omit these counters,
+        // so they need a check of their own.
         if (isUnchanged && quick.hasCorrectCounters()) {
             // The action leads back to the loaded state, so there is no successor to emit.
             sink.selfLoop(action);
@@ -144,13 +153,17 @@ final class PairStepJudge {
     /** Whether the quick checks find the implementation in this state of the specification. */
     private boolean implementationMatches(Machine after) {
         if (!allowsRefinement) {
-            // This is the strict comparison, with the implementation's checks of its own consistency.
+            // This comparison also checks the kernel's internal data structures.
             return quick.isConsistent(after);
         }
+        // If refinement is allowed, only an exact match passes quickly. Any other state is left to judgeInFull.
         return settings.trustsSpecification() ? quick.isExactlyIn(after) : quick.isExactlyInValidState(after);
     }
 
-    /** A race may have several allowed outcomes. This is called after one has not matched, before the next is tried. */
+    /**
+     * Clears {@link #stateRefusedByQuickChecks}. A step with a race may have several allowed outcomes. If one outcome
+     * does not match, {@link RacedStepRunner} calls this before it tries the next.
+     */
     void forgetRefusedState() {
         stateRefusedByQuickChecks = null;
     }
@@ -167,7 +180,7 @@ final class PairStepJudge {
         Op op = loaded.currentOp(action);
         Divergence divergence;
         if (allowsRefinement) {
-            // Judge the step from its record, without running it again.
+            // Judge the step from its recorded result, without running it again.
             JudgedStep refined = quick.judgeLastStep(checker, op, loaded.machine(), loaded.successorDepth());
             divergence = refined.divergence();
             if (divergence == null) {
@@ -175,6 +188,7 @@ final class PairStepJudge {
                 return true;
             }
         } else {
+            // Run the step again from the loaded state, so that the full checker can describe the failure.
             kernel.restore();
             divergence =
                     checker.step(op, loaded.machine(), loaded.successorDepth()).divergence();
@@ -194,7 +208,9 @@ final class PairStepJudge {
 
     /** Counts and emits a step that only refinement accepts, and returns the kernel to the loaded state. */
     private void acceptRefined(int action, JudgedStep refined, @Nullable Machine refusedState, Sink sink) {
+        // For coverage, count the monitors (rules about PTE writes and TLB flushes) that applied to the step.
         CoverageCounters.countMonitors(oracleOfChecker.appliedMonitors(), sink);
+        // Unless the step had a race or an added allocation failure, it may help to prove that calls can finish.
         if (!loaded.isTakingVariant()) {
             progressProof.noteTransition(
                     loaded.machine(), action, refined.outcome().machine());

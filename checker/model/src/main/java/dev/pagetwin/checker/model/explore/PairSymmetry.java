@@ -11,8 +11,19 @@ import java.util.BitSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Symmetry reduction for the states of a {@link PairExpander}. The {@link Canonicalizer} renumbers the specification's
- * state. This class adds what only the implementation holds, so that states which differ there stay apart.
+ * Symmetry reduction for an exhaustive search of the specification together with an implementation. States that differ
+ * only in the numbering of processes, frames and swap slots get the same <em>canonical encoding</em>, so the search
+ * visits only one of them.
+ *
+ * <p>The {@link Canonicalizer} renumbers the specification's state. This class adds what only the implementation holds,
+ * so that states which differ there stay apart:
+ *
+ * <ul>
+ *   <li>The {@link HiddenState}, such as raw tag memory and the saved tags of each swap slot. It can be renumbered.
+ *   <li>The private data of the <em>design</em>, the replaceable code that saves tags. It cannot be renumbered. If the
+ *       design is declared {@code @Symmetric}, the data is appended unchanged. Any other design may hold only the saved
+ *       tags that the {@code HiddenState} already has.
+ * </ul>
  */
 final class PairSymmetry {
     private static final int TAGS_PER_WORD = 16;
@@ -20,13 +31,15 @@ final class PairSymmetry {
     private final Kernel kernel;
     private final Implementation impl;
 
-    /** The {@link IdKinds} that a design with declared symmetry stores, or null if it declares none. */
+    /**
+     * The {@link IdKinds} that the design stores in its data; null unless the design is declared {@code @Symmetric}.
+     */
     private final @Nullable BitSet storedIds;
 
-    /** The length of the design's saved state at boot, when it holds no saved tags. */
+    /** The length of the design's data at boot, when it holds no saved tags. */
     private final int bootDesignWords;
 
-    /** The words that one slot's saved tags add to the design's saved state. */
+    /** The words that one slot's saved tags add to the design's data: one for the slot's number, and then the tags. */
     private final int wordsPerSavedTags;
 
     /** @param kernel the kernel that {@code impl} wraps, which must be in its boot state */
@@ -38,13 +51,16 @@ final class PairSymmetry {
         this.wordsPerSavedTags = 1 + (bounds.granules() + TAGS_PER_WORD - 1) / TAGS_PER_WORD;
     }
 
-    /** The canonical encoding of the specification state that was encoded last, with the kernel's current state. */
+    /**
+     * The canonical encoding of a pair of states: the specification's state, which the caller has just encoded, and the
+     * kernel's current state.
+     */
     Bits canonicalEncoding(Canonicalizer canonicalizer) {
         BitSet stored = storedIds;
         if (stored == null) {
             return canonicalizer.canonicalEncoding(hiddenState());
         }
-        // The design's own state cannot be renumbered, so it is appended as it is.
+        // The design's data cannot be renumbered, so it is appended as it is.
         Bits code = canonicalizer.canonicalEncodingKeepingIds(stored, impl.hiddenState());
         for (long word : kernel.designState().save()) {
             code.put(word, Bits.BITS_PER_WORD);
@@ -53,13 +69,14 @@ final class PairSymmetry {
     }
 
     /**
-     * The implementation state that the specification lacks. Fails if the design holds more than {@link HiddenState}
-     * covers.
+     * The implementation's state that the specification lacks.
+     *
+     * @throws IllegalStateException if the design holds other data than the saved tags in that state
      */
     private HiddenState hiddenState() {
         HiddenState hiddenState = impl.hiddenState();
-        int designWords = kernel.designState().save().length - bootDesignWords;
-        if (designWords != wordsPerSavedTags * hiddenState.savedTagsCount()) {
+        int wordsAddedSinceBoot = kernel.designState().save().length - bootDesignWords;
+        if (wordsAddedSinceBoot != wordsPerSavedTags * hiddenState.savedTagsCount()) {
             throw new IllegalStateException(
                     "the design keeps more than one set of saved tags per swap slot: switch symmetry off");
         }

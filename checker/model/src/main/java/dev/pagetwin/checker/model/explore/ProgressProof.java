@@ -9,55 +9,64 @@ import dev.pagetwin.spec.op.catalog.Finishing;
 import dev.pagetwin.spec.op.catalog.Teardown;
 
 /**
- * Proves cheaply, during the search, that most states can make progress: their calls can finish, and then all memory
- * can be freed. The direct test, {@link LivenessCheck}, is a small search of its own for each state.
+ * Proves cheaply, during an exhaustive search, that most states can make progress: their calls can finish, and then all
+ * memory can be freed. The direct test, {@link LivenessCheck}, is expensive, because it is a small search of its own.
  *
- * <p>The proof uses a measure, {@link RemainingWork#distanceToEndOfTeardown}, of the work and resources left in a
- * state. A state is fine if one of its transitions lowers the measure: a {@link Finishing} step or, on an idle machine,
- * a step of {@link Teardown}. The search visits that successor too (or an equivalent one), and examines it in the same
- * way. The measure cannot fall forever, so each such chain ends in a state without such a transition. Only those states
- * get the {@link LivenessCheck}.
+ * <p>The proof uses a <em>measure</em> of the work and resources left in a state:
+ * {@link RemainingWork#distanceToEndOfTeardown}. Suppose that a step from state A to state B lowers the measure. Then A
+ * can make progress if B can, so A needs no direct test. The search visits B too (or an equivalent state), and examines
+ * it in the same way. The measure cannot fall forever, so this chain ends in a state from which no step lowers it. Only
+ * such states get the direct test.
  *
- * <p>The proof holds only if the search visits all states. A failed check is a violation in any case.
+ * <p>Only some steps count. While work is in progress, these are the steps that finish it ({@link Finishing}). On an
+ * idle machine, they are the steps that free memory ({@link Teardown}).
+ *
+ * <p>The proof holds only if the search visits all states. But if a direct test fails, that is a real failure even in
+ * an incomplete search.
  */
 final class ProgressProof {
     private final ActionTable actionTable;
 
-    /** The measure of the state that is being expanded. */
-    private long remaining;
+    /** The measure of the current state, which was passed to {@link #beginState}. */
+    private long measure;
 
-    /** Whether that state has no work in progress. */
+    /** Whether the current state has no work in progress. */
     private boolean idle;
 
-    private boolean found;
+    private boolean hasStepThatLowersMeasure;
 
     ProgressProof(ActionTable actionTable) {
         this.actionTable = actionTable;
     }
 
-    /** Starts on the transitions of a state, and counts which property it tests. */
+    /** Starts the proof for a state. Also counts, for coverage, which half of progress this state tests. */
     void beginState(Machine state, Sink sink) {
-        remaining = RemainingWork.distanceToEndOfTeardown(state);
+        measure = RemainingWork.distanceToEndOfTeardown(state);
         idle = RemainingWork.stepsUntilIdle(state) == 0;
-        found = false;
+        hasStepThatLowersMeasure = false;
         sink.count(
                 CoverageCounters.indexOfProgressProperty(idle ? Liveness.TEARDOWN_FREES_ALL : Liveness.CALLS_FINISH));
     }
 
-    /** Notes a transition whose successor the search will visit. */
+    /**
+     * Notes a step from the current state. The search must go on to visit the state {@code after}.
+     *
+     * @param action the number of the step's operation in the {@link ActionTable}
+     */
     void noteTransition(Machine before, int action, Machine after) {
-        if (found) {
+        if (hasStepThatLowersMeasure) {
             return;
         }
         boolean mayLowerMeasure = idle ? actionTable.tearsDown(action) : actionTable.finishes(action);
         if (mayLowerMeasure) {
-            found = RemainingWork.distanceToEndOfTeardown(after) < remaining
+            // Some steps count only in some states. For example, a call may give up only if no frame is free.
+            hasStepThatLowersMeasure = RemainingWork.distanceToEndOfTeardown(after) < measure
                     && Finishing.counts(actionTable.op(action), before);
         }
     }
 
-    /** Whether a transition since {@link #beginState} has lowered the measure. */
+    /** Whether a step from the current state has lowered the measure, so that the state needs no direct test. */
     boolean isProven() {
-        return found;
+        return hasStepThatLowersMeasure;
     }
 }

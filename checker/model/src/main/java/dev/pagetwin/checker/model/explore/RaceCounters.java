@@ -11,8 +11,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The group of {@link CoverageCounters} that counts races. A race is counted in each state in which two things are in
- * progress at once. The counters are in this order:
+ * Counts which races an exhaustive search has reached, as one group of its {@link CoverageCounters}. A race is counted
+ * in each state in which two activities are in progress at once. The counters are in this order:
  *
  * <ol>
  *   <li>each pair of calls, in two processes;
@@ -23,7 +23,7 @@ final class RaceCounters {
     /** The kinds of call that a process can be in the middle of, such as a fork or a swap-in. */
     private static final List<Class<?>> CALLS = Arrays.asList(Call.class.getPermittedSubclasses());
 
-    /** The kinds of background work, in the order of {@link #count}. */
+    /** The kinds of background work, in the same order as in {@link #count}. "A locked folio" means reclaim. */
     private static final List<String> BACKGROUND_WORK = List.of("a locked folio", "migration", "writeback", "swapoff");
 
     /** The name of each counter. */
@@ -72,6 +72,7 @@ final class RaceCounters {
             }
         });
 
+        // These loops visit the counters in the same order as the loops in names().
         int counter = firstCounter;
         for (int first = 0; first < processesInCall.length; first++) {
             for (int second = 0; second <= first; second++) {

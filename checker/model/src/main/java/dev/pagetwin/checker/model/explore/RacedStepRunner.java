@@ -23,17 +23,19 @@ import org.eclipse.collections.impl.list.mutable.primitive.IntArrayList;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Takes a step of a {@link PairExpander} again and again, each time with an access of another CPU racing at another
- * <em>moment</em>: just before one of the operation's PTE writes or reads. There are two kinds of racing access:
+ * Repeats a step of an exhaustive search ({@link PairExpander}) while another CPU accesses memory. Each run places that
+ * access at a different <em>moment</em>: just before one of the step's PTE writes or reads. There are two kinds of
+ * racing access:
  *
  * <ul>
  *   <li>A load or store, for which the hardware may set the access flag or the dirty bit of a PTE. Such a run can lead
- *       to a new state, which is emitted as a successor by the same action.
+ *       to a new state, which is emitted to the search engine's {@link Sink} as a further successor.
  *   <li>A lockless <em>reader</em>, such as fast GUP. A reader changes nothing, so such a run is only checked.
  * </ul>
  *
- * <p>A <em>monitor</em> is a rule about the hardware events of a step. For coverage, this class counts the monitors
- * that have applied to the runs.
+ * <p>Every run starts from the <em>loaded</em> state, whose successors the search is computing. An {@code action} is
+ * the number of the step's operation. A <em>monitor</em> is a rule about the PTE writes and TLB flushes of a step. For
+ * coverage, this class counts the monitors that have applied to the runs.
  */
 final class RacedStepRunner {
     private static final int NO_MONITORS = 0;
@@ -45,11 +47,11 @@ final class RacedStepRunner {
     private record RaceEffect(Result result, HardwareEvent.Marked mark, Snapshot state) {}
 
     /**
-     * The races that a step leaves open.
+     * The accesses that could race with a step.
      *
      * @param races the accesses of another CPU to the contpte blocks that the step has written
-     * @param visibleChange encodes what a lockless reader could see of the step: its writes, and the design's state
-     *     before it
+     * @param visibleChange encodes everything that decides what a lockless reader sees: the step's writes, and the
+     *     {@link #loadedDesignState}
      */
     record OpenRaces(Set<PteRace> races, LongArrayList visibleChange) {}
 
@@ -61,15 +63,20 @@ final class RacedStepRunner {
     private final PairStepJudge judge;
     private final boolean presetHasRaces;
 
-    /** A racing load sets the access flag only in a preset with aging. In any other preset, loads are not raced. */
+    /**
+     * Whether the search lets the kernel clear access flags (aging). If not, a racing load would have no flag to set,
+     * so loads are not tried.
+     */
     private final boolean loadsSetAccessFlag;
 
     /**
-     * The visible changes for which all readers have passed, each with the bit mask of the monitors that applied. The
-     * same change occurs in many states, and is raced with readers only once.
+     * A cache for the runs with readers, because the same step makes the same writes in many states. A key is an
+     * {@link OpenRaces#visibleChange} for which all those runs have passed. Its value is the bit mask of the monitors
+     * that applied.
      */
     private final Map<LongArrayList, Integer> monitorsOfSafeChanges = new HashMap<>();
 
+    /** The private data of the design (the kernel code under test) in the loaded state. */
     private long[] loadedDesignState = {};
 
     RacedStepRunner(PairSearchParts search, PairStepJudge judge) {
@@ -90,7 +97,10 @@ final class RacedStepRunner {
         }
     }
 
-    /** The races of the step that has just run; null if it has none. Races are not combined with other variants. */
+    /**
+     * The races of the step that has just run; null if it has none. The result is also null if the step was already a
+     * <em>variant</em> of its operation, with a race or an added allocation failure.
+     */
     @Nullable
     OpenRaces racesOfLastStep() {
         if (!presetHasRaces || loaded.isTakingVariant()) {
@@ -120,7 +130,7 @@ final class RacedStepRunner {
                 runAtEachMoment(action, race, (op, run) -> judgeLoadOrStore(action, op, race, run, seenEffects, sink));
             }
         }
-        // The cache key also covers the number of readers and the kind of operation, packed into one word.
+        // Complete the cache key with one more word, which combines the number of readers and the kind of operation.
         LongArrayList change = openRaces.visibleChange();
         change.add(Ops.KINDS.size() * readers.size() + actionTable.kind(action));
         Integer cached = monitorsOfSafeChanges.get(change);
@@ -129,8 +139,8 @@ final class RacedStepRunner {
     }
 
     /**
-     * Runs the action with the race before its first PTE write, then before its second, and so on until the operation
-     * ends before the race. Then does the same for its PTE reads. Passes each run to {@code judgeRun}.
+     * Runs the action many times. The other CPU's access comes before the first PTE write, then before the second, and
+     * so on until there are no more writes. Then does the same for the PTE reads. Passes each run to {@code judgeRun}.
      */
     private void runAtEachMoment(int action, PteRace race, BiConsumer<Raced, QuickChecks.RacedStepResult> judgeRun) {
         for (boolean beforeWrite : List.of(true, false)) {
@@ -161,6 +171,8 @@ final class RacedStepRunner {
             Set<RaceEffect> seenEffects,
             Sink sink) {
         if (run.appliedMonitors() == QuickChecks.WRONG) {
+            // The quick checks have found a problem. The slow, full check decides whether it is a failure, and reports
+            // it.
             judge.judgeInFull(action, sink);
             return;
         }
@@ -172,11 +184,13 @@ final class RacedStepRunner {
         if (!isNewEffect) {
             return;
         }
+        // The specification allows the access to come wholly before the step, or wholly after it.
         for (Outcome allowed : race.outcomes(loaded.machine(), mark.contiguous(), op::apply)) {
             if (allowed.result().equals(run.result()) && judge.emitIfQuickChecksPass(action, allowed, sink)) {
                 CoverageCounters.countMonitors(run.appliedMonitors(), sink);
                 return;
             }
+            // This outcome does not match. The judge must not remember that mismatch when it tries the next outcome.
             judge.forgetRefusedState();
         }
         judge.judgeInFull(action, sink);

@@ -14,9 +14,13 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Expands states of the specification alone, without an implementation. In each state it takes every operation that the
- * specification allows, checks the invariants of that step, and emits the successor. It also counts the rejected
- * operations, and checks progress where {@link ProgressProof} does not prove it.
+ * Computes the successors of a state in an exhaustive search of the specification alone, without an implementation.
+ * The search engine first loads the state. {@link #expand} then takes every operation that the specification allows,
+ * checks the invariants of that step, and emits the successor to the engine's {@link Sink}. An {@code action} is the
+ * number of an operation.
+ *
+ * <p>This class also checks <em>progress</em>: the state's running calls can finish, and all memory can then be freed.
+ * For most states, the cheap {@link ProgressProof} shows that. The others need a {@link LivenessCheck}.
  */
 final class SpecExpander extends MachineExpander {
     private final LivenessCheck<Machine> liveness;
@@ -26,6 +30,7 @@ final class SpecExpander extends MachineExpander {
         this.liveness = LivenessCheck.ofSpecification(settings.preset().bounds());
     }
 
+    /** Says why the loaded state cannot make progress; null if it can. */
     @Override
     @Nullable
     Stall stall() {
@@ -52,7 +57,7 @@ final class SpecExpander extends MachineExpander {
             Rejection rejection = actionTable.op(action).guard(loaded.machine());
             if (rejection == null) {
                 Machine after = take(action, sink);
-                takeWithLaterFailures(action, sink);
+                takeWithLaterAllocationFailing(action, sink);
                 progressProof.noteTransition(loaded.machine(), action, after);
                 isStuck = isStuck && changesNothing(action, after);
             } else {
@@ -71,7 +76,7 @@ final class SpecExpander extends MachineExpander {
         return after == loaded.machine() || actionTable.onlyObserves(action) || after.equals(loaded.machine());
     }
 
-    /** Takes the action's operation or its current variant, and returns the state after it. */
+    /** Takes the action's operation, or the variant that {@code loaded} has been given. Returns the state after it. */
     private Machine take(int action, Sink sink) {
         Op op = loaded.currentOp(action);
         TakenStep step = new TakenStep(loaded.machine(), op, op.step(loaded.machine()));
@@ -85,18 +90,23 @@ final class SpecExpander extends MachineExpander {
     }
 
     /**
-     * If the action saves tags with an injected failure, takes it again with the second, third and each later
-     * allocation as the first to fail. Linux gives up at the first failure, so the allocations after it do not matter.
+     * Some actions save tags, and inject a failure into the first allocation. For such an action, takes its
+     * <em>variants</em>: the second allocation is the first to fail, then the third, and so on. Linux gives up at the
+     * first failure, so the allocations after it do not matter.
      */
-    private void takeWithLaterFailures(int action, Sink sink) {
+    private void takeWithLaterAllocationFailing(int action, Sink sink) {
         SavesTags save = actionTable.tagSaveWithInjectedFailure(action);
-        for (int nth = 2; save != null; nth++) {
-            Op op = save.withTagalloc(Op.Alloc.failsFrom(nth));
-            if (!op.step(loaded.machine()).result().equals(new Result.Failed(Errno.ENOMEM))) {
-                break;
+        if (save != null) {
+            // The loop ends when the operation no longer fails, because it makes fewer than n allocations.
+            for (int nth = 2; ; nth++) {
+                Op op = save.withTagalloc(Op.Alloc.failsFrom(nth));
+                Result result = op.step(loaded.machine()).result();
+                if (!result.equals(new Result.Failed(Errno.ENOMEM))) {
+                    break;
+                }
+                loaded.beginVariant(op);
+                take(action, sink);
             }
-            loaded.beginVariant(op);
-            take(action, sink);
         }
         loaded.endVariant();
     }

@@ -8,22 +8,30 @@ import dev.pagetwin.spec.op.Op;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The expander of a {@link TieModel} that checks the full specification against a core, a small specification of one
- * subject. It takes each transition of the full specification, maps the states before and after to states of the core,
- * and asks its subclass whether steps of the core lead from one to the other. The invariants of the full specification
- * are not checked, and no implementation runs.
+ * Computes the successors of a state in an exhaustive search that checks the full specification against a
+ * <em>core</em>, a small specification of one subject. See {@link TieModel} for that search.
  *
- * @param <S> the core
+ * <p>The search engine first loads a state. {@link #expand} then takes each operation in it, and maps the states before
+ * and after to states of the core. The subclass decides whether the core <em>explains</em> the operation: steps of the
+ * core must lead from the one state to the other. The invariants of the full specification are not checked, and no
+ * implementation runs.
+ *
+ * @param <S> the record that holds a state of the core
  */
 abstract class SpecTieExpander<S extends Record> extends MachineExpander {
     SpecTieExpander(TieModel model) {
         super(model.settings, model.actionTable, model.cache.forAnotherWorker());
     }
 
-    /** The abstraction function: the core's view of a machine. */
+    /** Maps a state of the full specification to a state of the core. */
     abstract S coreOf(Machine state);
 
-    /** Whether core steps lead from one view to the other. Counts those steps, and changes neither view. */
+    /**
+     * Whether steps of the core lead from {@code before} to {@code after}. Counts those steps in the sink, and must not
+     * change either state.
+     *
+     * @param action the number of the operation that the full specification has taken in {@code step}
+     */
     abstract boolean isExplained(int action, TakenStep step, S before, S after, Sink sink);
 
     @Override
@@ -37,7 +45,7 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
         return TieModel.coreInvariantViolation(coreOf(loaded.machine()));
     }
 
-    /** A tie does not check progress. */
+    /** Always null: this search does not look for deadlocks or leaks. */
     @Override
     final @Nullable Stall stall() {
         return null;

@@ -13,18 +13,23 @@ import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
 
 /**
- * Checks that the full specification refines {@link DynamicTagStorage}, the core (small specification) of dynamic tag
- * storage. Each state is mapped to a state of the core, and steps of the core must lead from there to the core state of
- * each successor.
+ * An exhaustive search that checks the full specification against {@link DynamicTagStorage}. That class is the
+ * <em>core</em> (small specification) of dynamic tag storage, which lends RAM that is reserved for tags to programs.
+ * For each operation, the search maps the states before and after it to states of the core. Steps of the core must lead
+ * from the one state to the other.
  *
- * <p>Any operation may take any core steps. So the check shows that a transition is safe, but not that it does what was
- * asked. The core has no tag values, so the check does not find a lost tag; {@link StorageStates} says what else it
- * cannot see. No implementation runs: {@code explore} compares that with the full specification.
+ * <p>The search accepts any steps of the core for any operation. So it shows that an operation is safe, but not that it
+ * does what was asked. The core has no tag values, so the search does not find a lost tag; {@link StorageStates} says
+ * what else it cannot see. No implementation runs here. The command {@code explore} compares the implementation with
+ * the full specification.
  */
 public final class StorageTieModel extends TieModel {
     private static final List<String> STEPS = CoreStep.namesOf(DynamicTagStorage.class);
 
-    /** @throws IllegalArgumentException unless the tie {@link #covers} the preset */
+    /**
+     * @param preset the size of the machine and the enabled operations
+     * @throws IllegalArgumentException unless this search {@link #covers} the preset
+     */
     public StorageTieModel(Preset preset) {
         super(
                 ExplorationSettings.wholePreset(preset, /* design= */ null, /* symmetry= */ true),
@@ -32,10 +37,12 @@ public final class StorageTieModel extends TieModel {
                 covers(preset));
     }
 
-    /** Whether the preset lends tag storage to the page allocator. With {@code claim=always} it never does. */
+    /** Whether the preset's machine has tag storage, and lends it to the page allocator. */
     public static boolean covers(Preset preset) {
         Bounds bounds = preset.bounds();
-        return !bounds.regions().isEmpty() && bounds.profile().claim() != Profile.Claim.ALWAYS;
+        boolean hasTagStorage = !bounds.regions().isEmpty();
+        // With Claim.ALWAYS, tag storage is set aside at boot, and never lent.
+        return hasTagStorage && bounds.profile().claim() != Profile.Claim.ALWAYS;
     }
 
     @Override
@@ -43,7 +50,7 @@ public final class StorageTieModel extends TieModel {
         return "the specification in " + settings.preset().name();
     }
 
-    /** How often each step of the core was taken. */
+    /** The names of the search's counters. There is one for each step of the core, to count how often it was taken. */
     @Override
     public List<String> counters() {
         return STEPS;

@@ -10,14 +10,15 @@ import dev.pagetwin.spec.Machine;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Encodes and hashes the specification's part of a successor of the {@link LoadedState}. Each method returns a buffer
- * that its next call overwrites. There are two hashes of a state:
+ * Encodes and hashes a state of the specification for the engine of an exhaustive search. The state is a successor of
+ * the {@link LoadedState}, from which the search is taking steps. Each method returns a buffer that its next call
+ * overwrites. There are two hashes of a state:
  *
  * <ul>
  *   <li>Its <em>fingerprint</em> is the hash of its encoding as it is.
- *   <li>Its <em>key</em> is the hash of its canonical encoding, which all states share that differ only in the
- *       numbering of ids. The engine visits one state for each key. Without symmetry reduction, the key is the
- *       fingerprint.
+ *   <li>Its <em>key</em> is the hash of its <em>canonical</em> encoding, in which processes, frames and swap slots are
+ *       renumbered in a standard order. The engine visits one state for each key, and so skips states that differ only
+ *       in their numbering. If this symmetry reduction is off, the key is the fingerprint.
  * </ul>
  */
 final class SuccessorEncoder {
@@ -51,7 +52,7 @@ final class SuccessorEncoder {
         return fingerprint;
     }
 
-    /** Gives the canonical encoding of the successor that was encoded last; null if symmetry reduction is off. */
+    /** The object that computes the canonical encoding of the last encoded state; null if symmetry reduction is off. */
     @Nullable
     Canonicalizer canonicalizer() {
         return canonicalizer;

@@ -17,20 +17,27 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks that the full specification refines {@link TaggedSwap}, the core (small specification) of tagged swap. For
- * each transition, a {@link SwapExplainer} must find a sequence of core steps that has the same effect, among those
- * that the {@link SwapTable} lists for the operation. An operation that fails must leave the core's state unchanged.
+ * An exhaustive search that checks the full specification against {@link TaggedSwap}, the <em>core</em> (small
+ * specification) of tagged swap. The {@link SwapTable} lists, for each operation, the sequences of core steps that it
+ * may stand for. Whenever the search takes an operation, a {@link SwapExplainer} must find a listed sequence that has
+ * the same effect. An operation that fails must leave the core's state unchanged.
+ *
+ * <p>An <em>action</em> is the number of an operation with one choice of arguments.
  */
 public final class SwapTieModel extends TieModel {
     /** The explainer of each action. */
     private final List<SwapExplainer> explainers;
 
+    /** The names of the coverage counters: one for each sequence of each operation. */
     private final List<String> counters = new ArrayList<>();
 
-    /** For each action, the counter of its first sequence of core steps. Those of its other sequences follow. */
+    /** For each action, the index in {@link #counters} of its first sequence. Its other sequences come right after. */
     private final List<Integer> firstCounters = new ArrayList<>();
 
-    /** @throws IllegalArgumentException unless the {@link SwapTable} covers the preset */
+    /**
+     * @param preset the size of the machine and the enabled operations
+     * @throws IllegalArgumentException unless the {@link SwapTable} covers the preset
+     */
     public SwapTieModel(Preset preset) {
         super(
                 ExplorationSettings.wholePreset(preset, /* design= */ null, /* symmetry= */ true),
@@ -44,6 +51,7 @@ public final class SwapTieModel extends TieModel {
             List<String> names = SwapTable.sequencesOf(operation).stream()
                     .map(sequence -> operation + " " + sequence)
                     .toList();
+            // Actions that differ only in their arguments share their counters.
             if (!counters.containsAll(names)) {
                 counters.addAll(names);
             }
@@ -56,7 +64,10 @@ public final class SwapTieModel extends TieModel {
         return "the specification in " + settings.preset().name();
     }
 
-    /** How often each operation took each of its sequences, under names such as {@code zap [zap, freeSwap]}. */
+    /**
+     * The names of the counters. For example, {@code zap [zap, freeSwap]} counts how often the operation {@code zap}
+     * matched the core steps {@code zap} and {@code freeSwap}.
+     */
     @Override
     public List<String> counters() {
         return counters;
@@ -77,6 +88,7 @@ public final class SwapTieModel extends TieModel {
             return SwapStates.coreViewOf(state);
         }
 
+        /** Checks that the specification and the core use the same swap slots, and then the core's invariants. */
         @Override
         public @Nullable String violation() {
             TaggedSwap core = coreOf(loaded.machine());

@@ -9,13 +9,16 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A search model that checks that the full code refines a <em>core</em>: a small specification of one subject, such as
- * tagged swap. Such a check is called a <em>tie</em>, because it ties the core to the code that really runs.
+ * The base class of the exhaustive searches that check the full specification or the implementation against a
+ * <em>core</em>: a small specification of one subject, such as tagged swap. Such a check is called a <em>tie</em>,
+ * because it ties the core to the larger model.
  *
- * <p>The search visits every state of one preset, and requires two things: steps of the core explain each transition,
- * and each state keeps the invariants of the core. The model's counters say which steps of the core were taken.
+ * <p>The search visits every state of the larger model in one preset (a machine size and a set of enabled operations).
+ * It requires two things: each operation has the same effect as some steps of the core, and each state keeps the
+ * invariants of the core. The search also counts how often each step of the core was taken.
  */
 public abstract class TieModel implements Model {
+    /** The failure message for an operation that no steps of the core can match. */
     static final String LEAVES_THE_CORE = "does not follow the core";
 
     private static final int CACHED_STATES = 1 << 18;
@@ -24,7 +27,10 @@ public abstract class TieModel implements Model {
     final ActionTable actionTable;
     final CheckedStateCache cache = new CheckedStateCache(CACHED_STATES);
 
-    /** @throws IllegalArgumentException if the tie does not cover the preset */
+    /**
+     * @param coversPreset whether the core applies to the preset of the settings
+     * @throws IllegalArgumentException if {@code coversPreset} is false
+     */
     TieModel(ExplorationSettings settings, Class<? extends Record> core, boolean coversPreset) {
         if (!coversPreset) {
             throw new IllegalArgumentException(core.getSimpleName() + " does not describe "
@@ -44,6 +50,7 @@ public abstract class TieModel implements Model {
         return Keys.FINGERPRINT;
     }
 
+    /** The size of an encoded state in words. It is not fixed, because states differ in length. */
     @Override
     public final int payloadWords() {
         return VARIABLE;
@@ -54,14 +61,15 @@ public abstract class TieModel implements Model {
         return newExpander();
     }
 
+    /** Creates the object that computes and checks the successors of a state, for one thread. */
     abstract MachineExpander newExpander();
 
-    /** The operations of a trace, with their races. */
+    /** Converts the search's path to a failure into operations that can be replayed, including their races. */
     public final List<Op> steps(ShortestTrace trace) {
         return TraceVariantFinder.stepsOf(trace, newExpander());
     }
 
-    /** The violation if a state of a core breaks an invariant, or null. */
+    /** A failure message if this state of a core breaks an invariant; otherwise null. */
     static @Nullable String coreInvariantViolation(Record core) {
         String broken = CoreRecords.brokenInvariant(core);
         return broken == null ? null : "breaks " + broken;

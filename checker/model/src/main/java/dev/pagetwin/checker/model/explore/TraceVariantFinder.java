@@ -10,13 +10,18 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Turns a trace of the search engine into operations that can be replayed. The engine records only the action of each
- * step, but one action has variants: with a race, or with a failing allocation. To find the variant, this sink has the
- * state before the step expanded again, and watches for the transition that leads to the recorded state.
+ * Turns a <em>trace</em>, the search engine's path to a failure, into operations that can be replayed. For each step,
+ * the trace holds the state after it and the number of its operation, the <em>action</em>. That is not enough for a
+ * replay, because an operation has <em>variants</em>: it may run alone, with a race, or with a failing allocation.
+ *
+ * <p>To find the variant, an expander computes all successors of the state before the step again. It reports them to
+ * this {@link Sink}, which notes the variant that leads to the recorded state.
  */
 final class TraceVariantFinder implements Sink {
     private final MachineExpander expander;
     private final ShortestTrace.Step wanted;
+
+    /** The variant that leads to the state of {@link #wanted}; null until the expander reports it. */
     private @Nullable Op found;
 
     private TraceVariantFinder(MachineExpander expander, ShortestTrace.Step wanted) {
@@ -25,8 +30,8 @@ final class TraceVariantFinder implements Sink {
     }
 
     /**
-     * The operations of a trace. If a step's state is not reached again, the action's plain operation stands in for it,
-     * and the later replay reports that the failure does not repeat.
+     * The operations of a trace. If no variant leads to the recorded state, the result has the plain operation for that
+     * step. A replay will then report that the failure does not repeat.
      */
     static List<Op> stepsOf(ShortestTrace trace, MachineExpander expander) {
         List<Op> ops = new ArrayList<>();
@@ -48,13 +53,14 @@ final class TraceVariantFinder implements Sink {
         }
         long[] wantedState = wanted.state();
         if (Arrays.equals(words, from, from + length, wantedState, 0, wantedState.length)) {
+            // This is the variant that the expander is taking right now.
             found = expander.loaded.currentOp(action);
         }
     }
 
     @Override
     public void violatingTransition(int action, String property) {
-        // A trace records a violating transition with an empty state.
+        // A trace records a failing step with an empty state, so treat it as a step to an empty state.
         successor(action, /* hi= */ 0, /* lo= */ 0, new long[0], /* from= */ 0, /* length= */ 0);
     }
 

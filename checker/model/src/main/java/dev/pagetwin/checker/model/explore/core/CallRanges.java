@@ -11,10 +11,12 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks that the steps of a call in progress, such as munmap or fork, act on the right addresses. {@link TaggedSwap},
- * the small specification (core) of swap, has only steps on single PTEs, and knows no calls. So {@link SwapExplainer}
- * adds two rules from this class: each step lies within the range of its call, and a call that ends has covered its
- * whole range.
+ * Checks that a call in progress, such as munmap or fork, acts on the right addresses. This is part of checking the
+ * full specification against {@link TaggedSwap}, the small specification (core) of swap. The core has only steps on
+ * single PTEs, and knows no calls. So {@link SwapExplainer} adds two rules from this class: each step of the core lies
+ * within the range of its call, and a call that ends has covered its whole range.
+ *
+ * <p>In all methods, a null {@code call} means that the process is not in the middle of a call.
  */
 final class CallRanges {
     private CallRanges() {}
@@ -25,19 +27,24 @@ final class CallRanges {
             return true;
         }
         Va va = address.va();
+        // munmap, exit or MADV_DONTNEED clears only the PTEs of its range.
         if (call instanceof Call.Zapping zap) {
             return va.isBetween(zap.first(), zap.last());
         }
+        // A fork copies PTEs only to its own child.
         if (call instanceof Call.Forking fork) {
             return !step.name().equals("fork") || step.arguments().contains(fork.child());
         }
         if (call instanceof Call.Moving move && step.name().equals("mremap")) {
+            // mremap moves a PTE of the old range to the same position in the new range.
             return MoveRanges.isMoved(move, va)
                     && step.arguments().contains(new Va(va.index() + MoveRanges.distance(move)));
         }
         if (call instanceof Call.Moving move) {
+            // The other steps of mremap unmap the destination, or the tail that is cut off the old range.
             return MoveRanges.isUnmapped(move, va);
         }
+        // A swap-in or a copy-on-write fault touches only the faulting address.
         if (call instanceof Call.SwappingIn fault) {
             return va.equals(fault.va());
         }
@@ -47,7 +54,12 @@ final class CallRanges {
         return true;
     }
 
-    /** Whether a call that has just ended has reached every PTE of its range. */
+    /**
+     * Whether a call that has just ended has reached every PTE of its range.
+     *
+     * @param after the full specification's state after the call
+     * @param core the core's view of that state
+     */
     static boolean isComplete(@Nullable Call call, MmId mm, Machine after, TaggedSwap core) {
         for (Address address : core.ptes().keySet()) {
             if (address.mm().equals(mm) && isLeftOut(call, address, after, core)) {
@@ -61,13 +73,14 @@ final class CallRanges {
     private static boolean isLeftOut(@Nullable Call call, Address address, Machine after, TaggedSwap core) {
         Va va = address.va();
         if (call instanceof Call.Forking fork) {
+            // The child must have a copy of the parent's PTE, unless the VMA says that fork does not copy it.
             Vma vma = after.mm(address.mm()).vmas().at(va);
             return !vma.dontCopy() && !vma.wipeOnFork() && !core.ptes().containsKey(new Address(fork.child(), va));
         }
         if (call instanceof Call.Zapping zap) {
             return va.isBetween(zap.first(), zap.last());
         }
-        // munmap and mremap remove the VMAs of the PTEs that they are to clear or move.
+        // Any other call has missed the PTE if its VMA is gone. For example, mremap removes the VMA of the old range.
         return !after.mm(address.mm()).vmas().has(va);
     }
 }

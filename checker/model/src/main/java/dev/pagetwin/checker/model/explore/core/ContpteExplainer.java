@@ -24,17 +24,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>explained</em> if the core allows all these steps, and if the core's page tables equal the kernel's after each
  * step.
  *
- * <p>The core has only one bit that the hardware sets, and calls it dirty. It stands for the dirty bit or the young bit
- * of the kernel, as chosen by the {@link ContpteStates}.
+ * <p>Hardware sets two bits in a real PTE: dirty and young. The core has only one such bit, so the check runs once for
+ * each. The {@link ContpteStates} selects the bit, and this class always calls it "dirty".
  *
  * <ul>
  *   <li>A block of PTEs is <em>folded</em> if they have {@code PTE_CONT}. The kernel rewrites such a block in a loop,
- *       which is one step of the core.
- *   <li>The core <em>holds</em> a PTE value between clearing or building it and setting it, as the kernel does in a
- *       local variable. A value that is not set again is released.
- *   <li>A store to a page is not translated directly. Instead, when a PTE of the kernel is seen to be dirty, the core
- *       takes a {@code store} step, which makes its own PTE dirty too. If the kernel later loses the bit, the two PTEs
- *       differ, and the operation is not explained.
+ *       and the whole loop is one step of the core.
+ *   <li>The kernel keeps a PTE value in a local variable after it has cleared the PTE or built a new value. The core
+ *       then <em>holds</em> the value, until it either sets a PTE to it or <em>releases</em> (discards) it.
+ *   <li>User space's stores are not translated directly. Instead, when a PTE of the kernel is seen to be dirty, the
+ *       core takes a {@code store} step, which makes its own PTE dirty too. If the kernel later loses the bit, the two
+ *       PTEs differ, and the operation is not explained.
  * </ul>
  */
 public final class ContpteExplainer {
@@ -76,8 +76,8 @@ public final class ContpteExplainer {
     }
 
     /**
-     * Whether the core allows these events. In the end, the core must also have the same page tables as the kernel has
-     * now, and must not be waiting for any TLB flush.
+     * Whether the core allows the events of an operation that the kernel has just run. In the end, the core must also
+     * have the same page tables as the kernel, and every cleared PTE must have been flushed from the TLB.
      */
     public boolean explains(List<HardwareEvent> events) {
         try {
@@ -104,8 +104,8 @@ public final class ContpteExplainer {
     }
 
     /**
-     * Translates a TLB flush. The flush is ignored if it misses the TLB of some CPU or device (an <em>agent</em>). It
-     * is also ignored if the kernel has written only a part of a folded block so far.
+     * Translates a TLB flush. The core does not get the flush if it misses the TLB of some CPU or device (an
+     * {@link Agent}). The same holds for a flush in the middle of the kernel's loop over a folded block.
      */
     private void flush(Flushed flush) {
         boolean reachesAllTlbs = flush.agents().size() == Agent.values().length;
@@ -156,7 +156,8 @@ public final class ContpteExplainer {
         } else if (was != null && now != null && was.prot() != now.prot()) {
             take("protect", target -> core.protect(target, now.prot()), address);
         }
-        // Only some operations may clear a dirty bit. For any other, the core stays dirty, and the comparison fails.
+        // Only some operations may clear a dirty bit. If another operation does, the core's PTE stays dirty, and the
+        // comparison with the kernel fails.
         if (mayClean && now != null && !now.dirty()) {
             take("clean", core::clean, address);
         }
@@ -223,7 +224,8 @@ public final class ContpteExplainer {
         ptes.forEach(this::storeIfDirty);
         for (Map.Entry<Address, Pte> entry : core.ptes().entrySet()) {
             Pte pte = entry.getValue();
-            // Only the core tracks whether a page was really written, so that is not compared.
+            // The field "written" says whether user space has really stored to the page. It is always false in a PTE
+            // that comes from the kernel, so it is left out of the comparison.
             Pte comparable = new Pte(pte.page(), pte.prot(), pte.cont(), pte.dirty(), /* written= */ false);
             if (!Objects.equals(comparable, ptes.get(entry.getKey()))) {
                 return false;
