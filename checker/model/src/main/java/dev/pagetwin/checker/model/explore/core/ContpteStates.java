@@ -18,12 +18,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Translates the page tables of a running kernel into the types of {@link ContpteBlocks}, the small specification
- * (core) of contiguous PTEs. The core has only one bit that hardware sets, which it calls dirty. In each instance of
- * this class, the core's dirty bit stands either for the kernel's dirty bit or for its young bit.
+ * Translates the implementation's page tables into the types of {@link ContpteBlocks}, so that the two can be compared.
+ * {@code ContpteBlocks} is the small specification of contiguous PTEs, here called the <em>core</em>.
+ *
+ * <p>Hardware sets two bits in a real PTE, dirty and young, but a PTE of the core has only a dirty bit. So each
+ * instance of this class tracks one of the two real bits, and reports it as the core's dirty bit.
  */
 public final class ContpteStates {
-    /** The bit of a PTE for which the core's dirty bit stands. */
+    /** The bit of a real PTE that is reported as the core's dirty bit. */
     public enum TrackedBit {
         DIRTY,
         YOUNG
@@ -32,31 +34,33 @@ public final class ContpteStates {
     /** The operations of {@code MADV_FREE}, which clears both the dirty and the young bit. */
     private static final Set<String> LAZY_FREE = Set.of("batch.free", "lazy-free.mark");
 
-    // The core only compares protections, so each is an int made of these bits.
+    // The core's protection is an int that it only compares for equality. This class builds it from these two bits.
     private static final int WRITABLE = 1;
     private static final int TAGGED = 2;
 
     private final Bounds bounds;
     private final KernelView view;
     private final TrackedBit bit;
+    /** The core's addresses for all virtual pages of all processes. */
     private final Set<Address> addresses = new HashSet<>();
 
     public ContpteStates(Bounds bounds, KernelView view, TrackedBit bit) {
         this.bounds = bounds;
         this.view = view;
         this.bit = bit;
-        // If the address space ends within a block, the core gets the whole block, and so refuses to fold a part of it.
-        int wholeBlocks = (bounds.vas() + bounds.contPtes() - 1) / bounds.contPtes();
+        // Round up to whole blocks of CONT_PTES pages. The extra addresses never get a PTE, so the core refuses to fold
+        // a block that reaches beyond the end of the address space.
+        int blocksPerProcess = (bounds.vas() + bounds.contPtes() - 1) / bounds.contPtes();
         for (int mm = 0; mm < bounds.mms(); mm++) {
-            for (int va = 0; va < wholeBlocks * bounds.contPtes(); va++) {
+            for (int va = 0; va < blocksPerProcess * bounds.contPtes(); va++) {
                 addresses.add(address(mm, va));
             }
         }
     }
 
     /**
-     * The abstraction function: the kernel's valid PTEs now. It does not see PMD mappings, or PTEs that are not valid,
-     * such as swap entries and {@code PROT_NONE}.
+     * The implementation's valid PTEs at this moment, in the core's types. PMD mappings are left out, and so are
+     * invalid PTEs, such as swap entries and {@code PROT_NONE}.
      */
     public Map<Address, Pte> ptes() {
         Map<Address, Pte> ptes = new HashMap<>();
@@ -73,15 +77,22 @@ public final class ContpteStates {
         return ptes;
     }
 
-    /** The core's state between two operations, with these PTEs: no cleared PTE is pending, and no TLB flush is due. */
+    /** A state of the core that has these PTEs, and no page table change in progress. */
     public ContpteBlocks coreWith(Map<Address, Pte> ptes) {
-        return new ContpteBlocks(addresses, new HashMap<>(ptes), new HashMap<>(), new HashSet<>(), new HashSet<>());
+        return new ContpteBlocks(
+                addresses,
+                new HashMap<>(ptes),
+                /* held= */ new HashMap<>(),
+                /* unflushed= */ new HashSet<>(),
+                /* tlb= */ new HashSet<>());
     }
 
     /** Whether an operation may clear the tracked bit of a PTE that stays valid. */
     boolean mayClean(Op op) {
+        // An operation may be wrapped in a Raced, which adds a concurrent access by another CPU. Unwrap it.
         String operation = Ops.kindOf(Raced.without(op)).name();
-        return LAZY_FREE.contains(operation) || (bit == TrackedBit.YOUNG && operation.startsWith("age."));
+        boolean clearsYoungBit = operation.startsWith("age.");
+        return LAZY_FREE.contains(operation) || (bit == TrackedBit.YOUNG && clearsYoungBit);
     }
 
     int blockSize() {
@@ -90,13 +101,15 @@ public final class ContpteStates {
 
     /**
      * The core's address for a virtual page: a block number and an index in the block. The core has no processes, so
-     * the blocks of all processes are interleaved in one numbering.
+     * the blocks of all processes share one numbering. With two processes, the first has blocks 0, 2, 4 and so on, and
+     * the second has blocks 1, 3, 5.
      */
     Address address(int mm, int va) {
         int blockInProcess = va / bounds.contPtes();
         return new Address(blockInProcess * bounds.mms() + mm, va % bounds.contPtes());
     }
 
+    /** The core's PTE for a valid PTE, given as the hardware sees it. */
     Pte pte(Translation valid) {
         return new Pte(
                 page(valid.page().index()),
@@ -106,6 +119,7 @@ public final class ContpteStates {
                 /* written= */ false);
     }
 
+    /** The core's PTE for a valid PTE, given as a raw page table word. */
     private Pte pte(long word) {
         return new Pte(
                 page(PteCodec.isZero(word) ? zeroPage() : PteCodec.pfn(word)),

@@ -14,15 +14,19 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks a core, a small specification of one subject, on its own. It visits every reachable state breadth-first, and
- * tests the core's invariants in each, so the trace to a failure is a shortest one. {@link CoreRecords} describes the
- * form of a core.
+ * Searches all states of a <em>core</em>, a small specification of one subject such as swap, for a broken invariant.
+ * The search is breadth-first, so the trace to a failure is a shortest one.
+ *
+ * <p>A state of a core is a record whose components are sets and maps, here called <em>tables</em>.
  */
 public final class CoreExplorer {
     /**
+     * The result of a search.
+     *
+     * @param states the number of distinct states found
      * @param stepsTaken the names of the steps that could run in some state
-     * @param broken the invariant that is false after the trace, or null
-     * @param trace the steps that break it; empty if none is broken
+     * @param broken the name of the invariant that is false after the trace, or null
+     * @param trace the steps that break the invariant; empty if no invariant is broken
      * @param exhausted whether all states were visited, and none breaks an invariant
      */
     public record Outcome(
@@ -31,13 +35,11 @@ public final class CoreExplorer {
     /** A state that is still to be visited, and the steps that lead to it. */
     private record Pending(Record state, List<CoreStep> trace) {}
 
-    /**
-     * One element of a state: a member of a set or an entry of a map. {@code table} is the index of that set or map.
-     */
-    private record Fact(int table, @Nullable Object element) {}
+    /** A member of a set or an entry of a map, with the index of that table among the components of the state. */
+    private record TableEntry(int table, @Nullable Object element) {}
 
-    /** Numbers each fact when it is first seen, for {@link #factsOf}. */
-    private final Map<Fact, Integer> bitOfFact = new HashMap<>();
+    /** The bit that stands for each entry in {@link #bitsOf}. An entry gets the next free bit when it is first seen. */
+    private final Map<TableEntry, Integer> bitOfEntry = new HashMap<>();
 
     private CoreExplorer() {}
 
@@ -48,7 +50,7 @@ public final class CoreExplorer {
 
     private Outcome search(SizedCore core, Stop stop) {
         Queue<Pending> queue = new ArrayDeque<>(List.of(new Pending(core.start(), List.of())));
-        Set<BitSet> seen = new HashSet<>(Set.of(factsOf(core.start())));
+        Set<BitSet> seen = new HashSet<>(Set.of(bitsOf(core.start())));
         Set<String> stepsTaken = new TreeSet<>();
         while (!queue.isEmpty() && !stop.shouldStop()) {
             Pending current = queue.remove();
@@ -62,7 +64,7 @@ public final class CoreExplorer {
                     continue;
                 }
                 stepsTaken.add(step.name());
-                if (seen.add(factsOf(next))) {
+                if (seen.add(bitsOf(next))) {
                     List<CoreStep> trace = new ArrayList<>(current.trace());
                     trace.add(step);
                     queue.add(new Pending(next, trace));
@@ -72,15 +74,16 @@ public final class CoreExplorer {
         return new Outcome(seen.size(), stepsTaken, /* broken= */ null, List.of(), /* exhausted= */ queue.isEmpty());
     }
 
-    /** A state as one bit for each of its facts, which takes far less memory than its tables. */
-    private BitSet factsOf(Record state) {
+    /** Encodes a state by setting one bit for each entry of its tables. The bits take far less memory. */
+    private BitSet bitsOf(Record state) {
         BitSet bits = new BitSet();
         List<Object> tables = CoreRecords.tablesOf(state);
         for (int index = 0; index < tables.size(); index++) {
             Object table = tables.get(index);
-            for (Object element : table instanceof Map<?, ?> map ? map.entrySet() : (Set<?>) table) {
-                Fact fact = new Fact(index, element);
-                bits.set(bitOfFact.computeIfAbsent(fact, unknown -> bitOfFact.size()));
+            Set<?> elements = table instanceof Map<?, ?> map ? map.entrySet() : (Set<?>) table;
+            for (Object element : elements) {
+                TableEntry entry = new TableEntry(index, element);
+                bits.set(bitOfEntry.computeIfAbsent(entry, unseen -> bitOfEntry.size()));
             }
         }
         return bits;

@@ -58,7 +58,7 @@ public final class CoreRecords {
     }
 
     /**
-     * A state with the same contents, which a step may change.
+     * Copies a state with all its tables, so that the copy can be changed without affecting the original.
      *
      * @throws IllegalStateException if the core's constructor throws
      */
@@ -76,8 +76,8 @@ public final class CoreRecords {
     }
 
     /**
-     * The name of the first invariant that fails in a state, or null. An invariant also fails if it throws
-     * {@link StepDisabled}, as it does when it looks up a missing value.
+     * The name of the first invariant that fails in a state, or null. An invariant fails if it returns false or throws
+     * {@link StepDisabled}. A core throws that exception when it looks up a value that is missing from a map.
      */
     public static @Nullable String brokenInvariant(Record state) {
         for (Method invariant : SHAPES.get(state.getClass()).invariants()) {

@@ -19,15 +19,23 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Builds each core (a small specification of one subject) at the size at which {@link CoreExplorer} searches it: a
- * start state, and the values that the parameters of its steps may take. Only the proof covers larger sizes.
+ * Defines the sizes at which {@link CoreExplorer} searches each <em>core</em>, a small specification of one subject. A
+ * {@link SizedCore} consists of a start state and the core's steps, each with every combination of a few argument
+ * values. Larger sizes are not searched; a separate proof by induction covers them.
  */
 public final class CoreSizes {
     private CoreSizes() {}
 
-    /** The searches of a default {@code check}. Swap needs two processes for fork, and two addresses for mremap. */
+    /**
+     * The cores that {@code pagetwin check} searches by default. The swap core comes in two sizes, because fork needs
+     * two processes and mremap needs two addresses.
+     */
     public static List<SizedCore> all() {
-        return List.of(swap(2, 1), swap(1, 2), contpte(), tagStorage());
+        return List.of(
+                swap(/* processes= */ 2, /* addresses= */ 1),
+                swap(/* processes= */ 1, /* addresses= */ 2),
+                contpte(),
+                tagStorage());
     }
 
     /** {@link TaggedSwap} with two frames, two slots and two tags. */
@@ -44,6 +52,7 @@ public final class CoreSizes {
         return new SizedCore("mms=" + processes + " vas=" + addresses, SwapStates.empty(), swapSteps(bounds));
     }
 
+    /** Each step of {@link TaggedSwap} with all arguments within these bounds. An int argument is a tag. */
     static List<CoreStep> swapSteps(Bounds bounds) {
         return CoreStep.withAllArguments(
                 TaggedSwap.class,
@@ -57,41 +66,46 @@ public final class CoreSizes {
     }
 
     /**
-     * {@link ContpteBlocks} with one block of two PTEs, two protections and four pages. Folio 0 fills physical block 0
-     * and the first page of block 1. Folio 1 has the second page of block 1.
+     * {@link ContpteBlocks} with one contpte block of two PTEs, two protections and four pages. The pages form two
+     * aligned physical blocks of two. The first three pages belong to folio 0, and the last to folio 1.
      */
     private static SizedCore contpte() {
         List<ContpteBlocks.Address> addresses =
                 List.of(new ContpteBlocks.Address(0, 0), new ContpteBlocks.Address(0, 1));
-        // A page is its folio, its physical block and its index in that block.
+        // The arguments are: new Page(folio, physical block, index in that block).
         List<Page> pages = List.of(new Page(0, 0, 0), new Page(0, 0, 1), new Page(0, 1, 0), new Page(1, 1, 1));
+        List<Integer> protections = List.of(0, 1);
         return new SizedCore(
                 "one block of two PTEs",
                 new ContpteBlocks(Set.copyOf(addresses), Map.of(), Map.of(), Set.of(), Set.of()),
                 CoreStep.withAllArguments(
                         ContpteBlocks.class,
-                        Map.of(ContpteBlocks.Address.class, addresses, Page.class, pages, int.class, List.of(0, 1))));
+                        Map.of(ContpteBlocks.Address.class, addresses, Page.class, pages, int.class, protections)));
     }
 
     /**
-     * {@link DynamicTagStorage} with seven frames. Frames 0 to 3 hold data. The tags of 0 and 1 are in the large block,
-     * frames 4 and 5. The tags of 2 and 3 are in the small block, frame 6. A folio has one page or two.
+     * {@link DynamicTagStorage} with seven frames. Frames 0 to 3 hold data. The other frames form two blocks of tag
+     * storage. The large block (frames 4 and 5) holds the tags of frames 0 and 1. The small block (frame 6) holds the
+     * tags of frames 2 and 3.
      */
     private static SizedCore tagStorage() {
         List<Pfn> frames = Pfn.first(7);
         Block large = new Block(frames.get(4));
         Block small = new Block(frames.get(6));
-        Map<Pfn, Block> tagsIn =
+        Map<Pfn, Block> blockHoldingTags =
                 Map.of(frames.get(0), large, frames.get(1), large, frames.get(2), small, frames.get(3), small);
-        Map<Pfn, Block> partOf = Map.of(frames.get(4), large, frames.get(5), large, frames.get(6), small);
+        Map<Pfn, Block> enclosingBlock = Map.of(frames.get(4), large, frames.get(5), large, frames.get(6), small);
+        // A folio of one page and a folio of two pages start at each data frame.
+        int dataFrames = blockHoldingTags.size();
         List<Set<Pfn>> folios = new ArrayList<>();
-        for (int first = 0; first < tagsIn.size(); first++) {
+        for (int first = 0; first < dataFrames; first++) {
             folios.add(Set.of(frames.get(first)));
             folios.add(new LinkedHashSet<>(frames.subList(first, first + 2)));
         }
         return new SizedCore(
                 "four pages and two blocks",
-                new DynamicTagStorage(tagsIn, partOf, Set.of(), Set.of(), Set.of(), Set.of(), Set.of(), Set.of()),
+                new DynamicTagStorage(
+                        blockHoldingTags, enclosingBlock, Set.of(), Set.of(), Set.of(), Set.of(), Set.of(), Set.of()),
                 CoreStep.withAllArguments(
                         DynamicTagStorage.class,
                         Map.of(Pfn.class, frames, Block.class, List.of(large, small), Set.class, folios)));

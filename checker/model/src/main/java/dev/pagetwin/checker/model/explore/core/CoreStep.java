@@ -15,9 +15,9 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One step of a core (a small specification of one subject), with values for all its arguments. The steps are found by
- * reflection, as the core's public void methods, so none can be forgotten. A step changes the state in place, or throws
- * {@link StepDisabled} if it may not run.
+ * One step of a <em>core</em>, a small specification of one subject, with values for all its arguments. A core is a
+ * record that holds the state, and its steps are its public void methods. They are found by reflection, so that no step
+ * can be forgotten. A step changes the state in place, or throws {@link StepDisabled} if its precondition is false.
  *
  * @param call the method with the arguments bound, so that it takes only the state
  */
@@ -46,7 +46,8 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
     }
 
     /**
-     * Adds a step for each way to complete the arguments in {@code bound}, by recursion over the remaining parameters.
+     * Adds a step to {@code steps} for each argument list of the method that starts with {@code bound}. Each level of
+     * the recursion chooses one more argument.
      */
     private static void addBindings(
             Method method, List<Object> bound, Map<Class<?>, List<? extends Object>> values, List<CoreStep> steps) {

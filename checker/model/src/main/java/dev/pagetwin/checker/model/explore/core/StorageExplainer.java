@@ -10,19 +10,23 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Checks that a transition of the full specification follows {@link DynamicTagStorage}, the small specification (core)
- * of dynamic tag storage. It gets the core's view of the states before and after. Their difference says which core
- * steps are needed: a page that is allocated only afterwards needs {@code allocate}, and so on. The steps are taken in
- * a fixed order, on a copy of the state before. The result must equal the state after.
+ * Checks that an operation of the full specification is allowed by {@link DynamicTagStorage}, the small specification
+ * of dynamic tag storage, here called the <em>core</em>. The states before and after the operation are given as states
+ * of the core. Their difference says which steps the core must take. For example, a page that is free before and
+ * allocated after needs the step {@code allocate}. This class takes those steps in a fixed order, on a copy of the
+ * state before. The result must equal the state after.
  *
- * <p>To <em>reserve</em> tag storage for a page is to obtain the block of memory that will hold the page's tags.
+ * <p>With dynamic tag storage, a page must <em>reserve</em> the block of memory that will hold its tags. A page is in
+ * the set {@code reserving} while it waits for the block, and then in {@code reserved}. The blocks that have been taken
+ * for tags are in {@code tagBlocks}.
  */
 public final class StorageExplainer {
-    /** The state on which the steps are taken. */
+    /** The current state of the core. It starts as the state before the operation, and each step changes it. */
     private final DynamicTagStorage core;
-    /** The state after the transition, which the steps must reach. */
+    /** The state after the operation, which the steps must reach. */
     private final DynamicTagStorage goal;
 
+    /** Receives the name of each step that the core takes, for statistics. */
     private final Consumer<String> takenSteps;
 
     private StorageExplainer(DynamicTagStorage before, DynamicTagStorage goal, Consumer<String> takenSteps) {
@@ -32,9 +36,9 @@ public final class StorageExplainer {
     }
 
     /**
-     * Whether the core allows steps that lead from one state to the other. Neither state changes.
+     * Whether the core allows steps that lead from {@code before} to {@code after}. Neither argument is changed.
      *
-     * @param takenSteps is given the name of each step
+     * @param takenSteps receives the name of each step that the core takes
      */
     public static boolean explains(
             Op op, DynamicTagStorage before, DynamicTagStorage after, Consumer<String> takenSteps) {
@@ -52,8 +56,11 @@ public final class StorageExplainer {
         return explainer.core.equals(after);
     }
 
+    /** Takes the steps that cancel reservations, free pages and allocate pages. */
     private void freeAndAllocate(Op op) {
-        // Soft offline frees a page and retires it at once, so the page is allocated in both states.
+        // Soft offline frees a page and at once allocates it again, to keep it out of use. The difference between the
+        // states does not show this, so free the page here. The last line of this method allocates it again.
+        // Only a page that can have tags (a key of tagsIn) needs this.
         if (op instanceof SoftOffline offline && core.tagsIn().containsKey(offline.page())) {
             takeEach("free", core::free, Set.of(offline.page()));
         }
@@ -64,9 +71,10 @@ public final class StorageExplainer {
         takeEach("allocate", core::allocate, minus(goal.allocated(), core.allocated()));
     }
 
-    /** Takes the steps that reserve tag storage. A reservation that need not wait begins and ends in one transition. */
+    /** Takes the steps that reserve tag storage. One operation may both begin and finish a reservation. */
     private void reserve() {
         Set<Pfn> finished = minus(goal.reserved(), core.reserved());
+        // The pages that are reserving in the goal or have finished, but are not reserving yet.
         Set<Pfn> newlyReserving = new HashSet<>(goal.reserving());
         newlyReserving.addAll(finished);
         newlyReserving.removeAll(core.reserving());
@@ -76,15 +84,16 @@ public final class StorageExplainer {
     }
 
     /**
-     * Takes the steps that give pages tags. A page that has tag storage gets tags by being mapped or by being copied
-     * into. Both lead to the same state, so both count as {@code mapTagged}. A page is <em>parked</em> if it has tags
-     * but no storage yet.
+     * Takes the steps that give tags to pages. If a page has tag storage, {@code mapTagged} and {@code copyTags} have
+     * the same effect, so this method always uses {@code mapTagged}. If a page has no storage yet, {@code copyTags}
+     * <em>parks</em> its tags in a kernel buffer.
      */
     private void giveTags() {
         takeEach("mapTagged", core::mapTagged, minus(goal.tagged(), core.tagged()));
         takeEach("copyTags", core::copyTags, minus(goal.parked(), core.parked()));
     }
 
+    /** Takes a step once for each of the arguments. */
     private <T> void takeEach(String name, Consumer<T> step, Set<T> arguments) {
         for (T argument : arguments) {
             step.accept(argument);
@@ -92,6 +101,7 @@ public final class StorageExplainer {
         }
     }
 
+    /** Takes a step once for all pages of a folio together. Does nothing if the set is empty. */
     private void takeForFolio(String name, Consumer<Set<Pfn>> step, Set<Pfn> folio) {
         if (!folio.isEmpty()) {
             step.accept(folio);

@@ -11,26 +11,31 @@ import java.util.HashMap;
 import java.util.HashSet;
 
 /**
- * Maps a state of the full specification to one of {@link DynamicTagStorage}, the small specification (core) of dynamic
- * tag storage. A <em>block</em> is a unit of tag storage, named by its first frame.
+ * Maps a state of the full specification to a state of {@link DynamicTagStorage}, the small specification of dynamic
+ * tag storage, here called the <em>core</em>.
+ *
+ * <p>With dynamic tag storage, the RAM for tags is divided into <em>blocks</em>, each named by its first frame. A block
+ * may hold ordinary data until a page <em>reserves</em> it for its tags. The reservation then migrates the data out,
+ * and takes the block.
  */
 public final class StorageStates {
     private StorageStates() {}
 
     /**
-     * The abstraction function: the core's view of a machine. The core does not see the values of tags and data, VMAs,
-     * swap, pins, locks, or the retries of a reservation. Of a PTE it sees only whether that exposes a page's tags.
+     * The state of the core that corresponds to a machine. It leaves out the values of tags and data, VMAs, swap, pins,
+     * locks, and the retries of a reservation. PTEs matter in only one way: a page counts as tagged if its tags can be
+     * read through some PTE.
      */
     public static DynamicTagStorage coreViewOf(Machine m) {
         DynamicTagStorage core = new DynamicTagStorage(
-                new HashMap<>(),
-                new HashMap<>(),
-                new HashSet<>(),
-                new HashSet<>(),
-                new HashSet<>(),
-                new HashSet<>(),
-                new HashSet<>(),
-                new HashSet<>());
+                /* tagsIn= */ new HashMap<>(),
+                /* partOf= */ new HashMap<>(),
+                /* allocated= */ new HashSet<>(),
+                /* tagBlocks= */ new HashSet<>(),
+                /* reserving= */ new HashSet<>(),
+                /* reserved= */ new HashSet<>(),
+                /* tagged= */ new HashSet<>(),
+                /* parked= */ new HashSet<>());
         for (Pfn page : m.bounds().pfns()) {
             addLayout(core, m, page);
             addPage(core, m, page);
@@ -41,11 +46,13 @@ public final class StorageStates {
                         core.tagged().add(present.page());
                     }
                 }));
-        Call.Reserving reservation = m.claim();
-        if (reservation != null) {
-            core.reserving().addAll(m.pagesOf(reservation.page()));
-            // The machine does not record which blocks a reservation has taken so far. Count those that hold no data.
-            for (Pfn block : m.blocks(reservation.page())) {
+        Call.Reserving reservationInProgress = m.claim();
+        if (reservationInProgress != null) {
+            Pfn folio = reservationInProgress.page();
+            core.reserving().addAll(m.pagesOf(folio));
+            // The core's tagBlocks are the blocks that have been taken for tags. The machine does not record which of
+            // the folio's blocks the reservation has taken so far, so count a block as taken if it holds no data.
+            for (Pfn block : m.blocks(folio)) {
                 if (m.empty(block)) {
                     core.tagBlocks().add(new Block(block));
                 }
@@ -54,7 +61,7 @@ public final class StorageStates {
         return core;
     }
 
-    /** Records which block holds the page's tags, and which block the page is itself part of. */
+    /** Records which block holds the page's tags. If the page is itself tag storage, records which block it lies in. */
     private static void addLayout(DynamicTagStorage core, Machine m, Pfn page) {
         if (m.taggable(page)) {
             core.tagsIn().put(page, new Block(m.block(page)));
@@ -66,7 +73,8 @@ public final class StorageStates {
     }
 
     /**
-     * Records the page's state. A page with tags but no reserved storage is <em>parked</em>: its tags wait elsewhere.
+     * Records whether the page is allocated, has reserved its block, and has tags. A page that has tags but no block
+     * yet is <em>parked</em>: its tags wait in a kernel buffer.
      */
     private static void addPage(DynamicTagStorage core, Machine m, Pfn page) {
         Page content = m.page(page);

@@ -18,12 +18,16 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks that a transition of the full specification follows {@link TaggedSwap}, the small specification (core) of
- * swap. There is one explainer for each operation with its arguments.
+ * Checks that an operation of the full specification is allowed by {@link TaggedSwap}, the small specification of swap,
+ * here called the <em>core</em>. There is one explainer for each operation with its arguments. Thread-safe.
  *
- * <p>The {@link SwapTable} lists the sequences of core steps that the operation may take, by name only. The explainer
- * tries each sequence, with every choice of arguments that agrees with the operation's arguments. It starts from the
- * core's view of the state before the operation, and must reach the core's view of the state after it. Thread-safe.
+ * <p>{@link SwapTable} lists the sequences of core steps that the operation may take. For example, a fault may take
+ * {@code fault} and then {@code initTags}. The table gives only the names of the steps, so the explainer tries all
+ * arguments that agree with those of the operation. A sequence <em>explains</em> the operation if it leads from the
+ * state before the operation to the state after it.
+ *
+ * <p>A <em>call</em> is a system call or page fault that consists of several operations. For example, munmap zaps its
+ * PTEs one operation at a time.
  */
 public final class SwapExplainer {
     /** The result of {@link #explain} if no sequence of core steps fits. */
@@ -32,12 +36,12 @@ public final class SwapExplainer {
     /** The sequences of core steps that the operation may take, as lists of step names. */
     private final List<List<String>> sequences;
 
-    /** The process that the operation names, or null. */
+    /** The operation's argument {@code mm}, or null if it has none. */
     private final @Nullable MmId mm;
 
     /**
-     * Whether the operation names its address. If not, it acts within the address range of the call that its process
-     * has in progress.
+     * Whether the operation has an address among its arguments. If not, its core steps must stay within the address
+     * range of the call that the process has in progress.
      */
     private final boolean hasAddress;
 
@@ -66,7 +70,10 @@ public final class SwapExplainer {
         return ops.stream().map(op -> new SwapExplainer(op, candidates)).toList();
     }
 
-    /** Where the operation names a process, an address, a page, a slot or a tag, its core steps must name the same. */
+    /**
+     * Whether a core step has the same process, address, page, slot and tag as the operation. An argument that only one
+     * of the two has is ignored.
+     */
     private static boolean agreesWithOperation(CoreStep step, Map<String, Object> operationArguments) {
         Map<String, Object> stepArguments = new HashMap<>();
         for (Object value : step.arguments()) {
@@ -91,23 +98,25 @@ public final class SwapExplainer {
     }
 
     /**
-     * Finds the sequence of core steps that explains a successful step. Returns its index among the operation's
-     * {@link SwapTable#sequencesOf}, or {@link #UNEXPLAINED}.
+     * Finds a sequence of core steps that explains a successful run of the operation. Returns the index of the sequence
+     * in {@link SwapTable#sequencesOf}, or {@link #UNEXPLAINED}.
      *
-     * @param before the core's view of the state before the step
-     * @param after its view of the state after the step
+     * @param step the operation as it ran in the full specification
+     * @param before the state before the operation, mapped to the core
+     * @param after the state after the operation, mapped to the core
      */
     public int explain(TakenStep step, TaggedSwap before, TaggedSwap after) {
+        // The call that the operation is part of, or null.
         Call call = mm == null ? null : step.call(mm);
         boolean callHasEnded =
                 mm != null && step.after().alive(mm) && step.after().mm(mm).call() == null;
-        // A call that has just ended must have reached every PTE in its range.
+        // A call that has just ended must have handled every PTE in its range.
         if (mm != null && callHasEnded && !CallRanges.isComplete(call, mm, step.after(), after)) {
             return UNEXPLAINED;
         }
+        // An operation that has its own address is not limited to the range of the call.
+        Call limitingCall = hasAddress ? null : call;
         for (int i = 0; i < sequences.size(); i++) {
-            // An operation that names its address is not limited to the range of the call.
-            Call limitingCall = hasAddress ? null : call;
             if (leadsTo(before, sequences.get(i), limitingCall, after)) {
                 return i;
             }
@@ -115,7 +124,11 @@ public final class SwapExplainer {
         return UNEXPLAINED;
     }
 
-    /** Whether the named steps, with some choice of arguments within the range of the call, lead to the goal. */
+    /**
+     * Whether the steps named in {@code sequence} lead from the state to the goal, for some choice of their arguments.
+     *
+     * @param call the call within whose address range the steps must stay, or null for no limit
+     */
     private boolean leadsTo(TaggedSwap state, List<String> sequence, @Nullable Call call, TaggedSwap goal) {
         if (sequence.isEmpty()) {
             return state.equals(goal);

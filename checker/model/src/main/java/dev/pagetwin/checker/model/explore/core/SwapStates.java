@@ -21,9 +21,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Maps a state of the full specification to a state of {@link TaggedSwap}, the small specification (core) of swap with
- * memory tags. The core has PTEs, pages with one tag each, the swap cache, dirty bits, the tags saved for each slot,
- * and the tag that each address is expected to read.
+ * Maps a state of the full specification, a {@link Machine}, to a state of {@link TaggedSwap}. That class is the small
+ * specification of swap with memory tags, here called the <em>core</em>. The core has PTEs, pages with one tag each,
+ * the swap cache, dirty bits, the tag saved for each slot, and the tag that each address is expected to read.
  */
 public final class SwapStates {
     private SwapStates() {}
@@ -42,8 +42,8 @@ public final class SwapStates {
     }
 
     /**
-     * The abstraction function: the core's view of a machine whose pages have one granule. The core does not see VMAs,
-     * data, locks, or a page or slot that only a fault in progress holds.
+     * The state of the core that corresponds to a machine. The machine must have only one tag per page. The result
+     * leaves out VMAs, data and locks. It also leaves out a page or slot whose only user is a page fault in progress.
      */
     public static TaggedSwap coreViewOf(Machine m) {
         TaggedSwap core = empty();
@@ -69,16 +69,23 @@ public final class SwapStates {
                 core.ptes().put(new Address(mm, va), new SwapEntry(entry.slot()));
             }
         });
-        // A fault is about to set this PTE, and nothing can observe it until then. The core counts it as set.
+        // An Installing fault is about to set a PTE, and holds the page table lock until then. Nothing can see the old
+        // PTE any more, so the core counts the new PTE as set.
         if (m.mm(mm).call() instanceof Call.Installing fault) {
             addPresent(core, m, new Address(mm, fault.va()), fault.page());
         }
     }
 
-    /** @param slot the page's slot in the swap cache, or null */
+    /**
+     * Adds a page to the core, with its swap cache entry and dirty bit.
+     *
+     * @param slot the page's slot, or null if the page is not in the swap cache
+     */
     private static void addPageAndSwapCacheEntry(TaggedSwap core, Machine m, Pfn page, @Nullable SlotId slot) {
-        // Mapped pages are in the core already. Add the others too, unless only a fault in progress holds them.
-        if (slot != null || !m.mms().any(mm -> mm.holds(page) > 0)) {
+        // Skip a page outside the swap cache on which a fault in progress holds a reference. If such a page is also
+        // mapped, addPtesAndMappedPages has added it already.
+        boolean isSkipped = slot == null && m.mms().any(mm -> mm.holds(page) > 0);
+        if (!isSkipped) {
             core.pages().put(page, tagOf(m.page(page)));
         }
         if (slot != null) {
@@ -92,12 +99,13 @@ public final class SwapStates {
     /** Whether a slot has no swap entries left, and is kept only by a fault that bypasses the swap cache. */
     private static boolean isHeldOnlyByFault(Machine m, SlotId slot) {
         boolean isHeldByFault = m.claimed(slot);
-        return isHeldByFault && m.users(slot) == 0;
+        int swapCount = m.users(slot);
+        return isHeldByFault && swapCount == 0;
     }
 
     /**
-     * Whether the machine has allocated exactly the slots that are in use in the core, and all on devices that are not
-     * off.
+     * Whether the machine and the core agree on which swap slots are allocated. A slot on a device that is switched off
+     * does not count as allocated.
      */
     public static boolean agreeOnSlots(Machine m, TaggedSwap core) {
         for (SlotId slot : m.bounds().slotIds()) {
@@ -125,14 +133,15 @@ public final class SwapStates {
     }
 
     /**
-     * Whether a page in the swap cache is dirty in the core: its folio or one of its PTEs is dirty. A zap discards the
-     * dirty bit of its PTE, but the core cannot clean a page that way. So a page that nothing refers to any more counts
-     * as dirty too.
+     * Whether the core sees a page in the swap cache as dirty. It does if the folio or one of its PTEs is dirty.
+     *
+     * <p>A page with neither PTEs nor swap entries also counts as dirty. The reason is that zapping a PTE discards the
+     * PTE's dirty bit. Without this rule, the zap would make a dirty page clean, which the core's zap never does.
      */
     private static boolean isDirty(Machine m, Pfn page, SlotId slot) {
         if (m.folio(page).dirty() || hasDirtyPte(m, page)) {
             return true;
         }
-        return m.mappings(page) == 0 && m.users(slot) == 0;
+        return m.mappings(page) == 0 && m.users(slot) == 0; // no PTEs and no swap entries
     }
 }

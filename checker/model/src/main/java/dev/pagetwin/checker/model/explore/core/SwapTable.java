@@ -6,15 +6,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Lists which steps of {@code TaggedSwap}, the small specification (core) of swap, each operation of the full
- * specification may take. The full specification refines the core if each of its transitions, mapped by
- * {@link SwapStates#coreViewOf}, matches a row of its operation. An operation that fails takes no core step.
- * {@link CallRanges} checks in addition that the steps of a call reach the right PTEs.
+ * A table that relates the full specification to {@code TaggedSwap}, the small specification of swap, here called the
+ * <em>core</em>. For each <em>operation</em> of the full specification, the table lists the sequences of core
+ * <em>steps</em> that may have the same effect. An operation that fails takes no step.
+ *
+ * <p>{@link SwapExplainer} checks that each run of an operation matches one of its sequences.
  */
 public final class SwapTable {
     /**
-     * Each row names operations, and then a sequence of core steps that any of them may take. An empty sequence means
-     * that the core sees no change. A step with a question mark is optional. An operation may be in several rows.
+     * The first string of a row lists operations. The second is a sequence of steps that each of them may take. An
+     * empty sequence means that the core's state does not change. A step with a question mark is optional: for example,
+     * {@code "fault initTags?"} allows {@code fault} alone, or followed by {@code initTags}. An operation that is in
+     * several rows may follow any of them.
      */
     private static final List<Row> ROWS = List.of(
             row("mmap munmap mprotect madvise madvise-fork mremap fork exit load ldg gup-write", ""),
@@ -32,19 +35,20 @@ public final class SwapTable {
             row("readahead willneed", "read"),
             row("swap-in.read", "read?"),
             row("swap-in.map writable-swap-in", "swapIn initTags?"),
-            // The core sees a swap cache bypass only when it ends.
+            // A swap-in that bypasses the swap cache takes all its core steps at the end, when it maps the page.
             row("swap-in.map writable-swap-in", "read swapIn initTags? freeSwap"),
             row("swap-in-free.slot", "swapIn freeSwap"),
             row("unuse", "unuse initTags?"),
             row("fork.copy-pte", "fork"),
             row("mremap.move-pte", "mremap"),
-            // Removing the last mapping of a page in the swap cache frees the page's slot. If the page is locked,
-            // reclaim frees the slot later.
+            // Removing the last mapping of a page in the swap cache frees the page's slot (freeSwap). If the page is
+            // locked, the slot stays until reclaim frees it, and the core sees the unused page as dirty (markDirty).
             row("zap mremap.clear", "zap freeSwap?"),
             row("zap mremap.clear", "zap markDirty"),
             row("cow.map", "copyOnWrite freeSwap?"),
             row("cow.map", "copyOnWrite markDirty"),
-            // Another process has initialised the original's tags since the copy was made. The copy is like a new page.
+            // A copy-on-write fault has copied an untagged page, and another process has since initialised the tags of
+            // the original. The copy now differs from the original, so the core sees it as a newly faulted page.
             row("cow.map", "zap fault"));
 
     private record Row(List<String> operations, List<String> steps) {}
@@ -56,8 +60,8 @@ public final class SwapTable {
     }
 
     /**
-     * The sequences of core steps that an operation may take, with and without each optional step; empty if it has no
-     * row.
+     * The sequences of steps that an operation may take. A row with an optional step yields two sequences, one without
+     * the step and one with it. The result is empty if the operation has no row.
      */
     public static List<List<String>> sequencesOf(String operation) {
         List<List<String>> sequences = new ArrayList<>();
@@ -70,7 +74,8 @@ public final class SwapTable {
     }
 
     /**
-     * Adds each sequence that starts with {@code taken} and goes on with {@code rest}, with and without optional steps.
+     * Adds to {@code sequences} each sequence that consists of {@code taken} followed by {@code rest}. Each optional
+     * step in {@code rest} is first left out, and then included.
      */
     private static void addSequences(List<String> taken, List<String> rest, List<List<String>> sequences) {
         if (rest.isEmpty()) {
@@ -87,15 +92,19 @@ public final class SwapTable {
     }
 
     /**
-     * Whether the core describes a preset: it swaps as arm64 does, a page has one granule, and each operation has a
-     * row.
+     * Whether the core and this table apply to a preset, which is a size of the model and a set of operations. The
+     * preset must swap pages out, save tags at writeback as arm64 does, and have one tag (granule) per page. Each of
+     * its operations must have a row.
      */
     public static boolean covers(Preset preset) {
         Profile profile = preset.bounds().profile();
         return preset.swapsOut()
                 && profile.save() == Profile.SaveAt.WRITEBACK
                 && preset.bounds().granules() == 1
-                && preset.operations().stream()
-                        .noneMatch(operation -> sequencesOf(operation).isEmpty());
+                && preset.operations().stream().allMatch(SwapTable::hasRow);
+    }
+
+    private static boolean hasRow(String operation) {
+        return !sequencesOf(operation).isEmpty();
     }
 }

@@ -3,8 +3,9 @@ package dev.pagetwin.checker.model.explore.encoding;
 import java.util.Arrays;
 
 /**
- * An encoded state that remembers where its ids are, so that {@link Canonicalizer} can renumber processes, frames and
- * swap slots without decoding it.
+ * A bit string that holds an encoded state, and remembers where the <em>ids</em> in it are. An id is the number of a
+ * process, a page frame or a swap slot. With this record, {@link Canonicalizer} can renumber the ids without decoding
+ * the state.
  *
  * <p>{@link MachineEncoder} writes the state in <em>sections</em>, such as one for each process. This class records the
  * bit offset at which each section starts, and the offset, kind and value of each id.
@@ -17,6 +18,8 @@ public final class AnnotatedBits extends Bits {
     private int[] idKinds = new int[INITIAL_CAPACITY];
     private int[] ids = new int[INITIAL_CAPACITY];
     private int idCount;
+
+    /** The width of an id in bits, which is the same for all ids. */
     private int idBits;
 
     /** The bit offset at which each section starts. */
@@ -34,7 +37,7 @@ public final class AnnotatedBits extends Bits {
         sectionCount = 0;
     }
 
-    /** Appends an id of one of the {@link IdKinds}. All ids have the same width. */
+    /** Appends an id and records where it is. {@code kind} is one of the {@link IdKinds}. */
     void putId(int kind, int id, int width) {
         if (idCount == idOffsets.length) {
             idOffsets = Arrays.copyOf(idOffsets, 2 * idCount);
@@ -57,12 +60,12 @@ public final class AnnotatedBits extends Bits {
         sectionFirstIds[sectionCount++] = idCount;
     }
 
-    /** The index just after a section's last recorded id. */
+    /** The index just after a section's last id. Like all indexes of ids, it refers to the parallel arrays. */
     int endIdIndex(int section) {
         return firstIdIndex(section + 1);
     }
 
-    /** The index of a section's first recorded id; past the last section, the total number of ids. */
+    /** The index of a section's first id. For the section after the last, this is the total number of ids. */
     int firstIdIndex(int section) {
         return section == sectionCount ? idCount : sectionFirstIds[section];
     }

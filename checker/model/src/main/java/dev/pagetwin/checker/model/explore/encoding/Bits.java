@@ -22,13 +22,13 @@ public class Bits {
 
     private long[] words = new long[8];
 
-    /** A copy of the last, incomplete word. */
+    /** A copy of the word that is being filled. {@link #put} adds to it, and then stores it in {@link #words}. */
     private long tail;
 
     private int length;
     private int readPosition;
 
-    /** The number of bits needed for the range [0, values). */
+    /** The number of bits needed for the numbers 0 to {@code values - 1}: for example, 3 bits for 5 to 8 values. */
     static int bitsNeededFor(int values) {
         return 32 - Integer.numberOfLeadingZeros(values - 1);
     }
@@ -53,7 +53,11 @@ public class Bits {
         }
     }
 
-    /** Starts the next word with the part of the value that did not fit after {@code used} bits. */
+    /**
+     * Starts the next word with the high bits of a value that did not fit into the previous word.
+     *
+     * @param used how many bits of the previous word were in use before the value was added
+     */
     private void beginWord(long value, int used) {
         if (length >> WORD_SHIFT == words.length) {
             words = Arrays.copyOf(words, 2 * words.length);
@@ -62,7 +66,7 @@ public class Bits {
         words[length >> WORD_SHIFT] = tail;
     }
 
-    /** Appends a value of {@code width} bits, and fails if it does not fit: two states could then look equal. */
+    /** Like {@link #put}, but throws if the value is too wide. Otherwise two states could get the same encoding. */
     final void putChecked(int value, int width) {
         boolean hasHigherBits = value >>> width != 0;
         if (hasHigherBits) {
@@ -71,7 +75,7 @@ public class Bits {
         put(value, width);
     }
 
-    /** Appends a part of another string. */
+    /** Appends the bits of another string from offset {@code from} up to, but excluding, {@code to}. */
     final void put(Bits other, int from, int to) {
         for (int i = from; i < to; i += BITS_PER_WORD) {
             int width = Math.min(BITS_PER_WORD, to - i);
@@ -79,7 +83,7 @@ public class Bits {
         }
     }
 
-    /** Replaces the contents with these words and rewinds. */
+    /** Replaces the contents with {@code count} words from {@code from[start]} on, and starts reading at bit 0. */
     void load(long[] from, int start, int count) {
         if (words.length < count) {
             words = new long[count];
@@ -116,7 +120,7 @@ public class Bits {
         return length;
     }
 
-    /** How many words were read from, the last perhaps in part. */
+    /** The number of words that have been read so far, rounded up. */
     int wordsRead() {
         return (readPosition + BITS_PER_WORD - 1) >> WORD_SHIFT;
     }
@@ -140,7 +144,8 @@ public class Bits {
 
     /** A hash of the whole string. */
     long hash() {
-        // Mix the length first: unmixed, it could cancel the single small word of a short string.
+        // Start from the length times a large constant. The plain length is small, so XOR with a small first word could
+        // give the same result for different strings.
         long hash = length * LENGTH_MULTIPLIER;
         for (int i = 0; i < words(); i++) {
             hash = (hash ^ words[i]) * WORD_MULTIPLIER;

@@ -3,8 +3,9 @@ package dev.pagetwin.checker.model.explore.encoding;
 import dev.pagetwin.spec.state.Call;
 
 /**
- * Encodes the system call or page fault that a process has begun and not finished, for {@link MachineEncoder}. The
- * encoding is the call's type, one of the {@link TypeCodes}, followed by its fields. {@link CallDecoder} reads it back.
+ * Encodes a {@link Call}: a system call or page fault that a process has begun and not finished. {@link MachineEncoder}
+ * writes it as part of a state, and {@link CallDecoder} reads it back. The encoding is four bits (a nibble) for the
+ * type of the call, followed by its fields. The record of each type explains its fields.
  */
 final class CallEncoder {
     private CallEncoder() {}
@@ -53,6 +54,7 @@ final class CallEncoder {
             out.putPfn(collapse.to());
             out.putFlag(collapse.copied());
         } else if (call instanceof Call.Copying fault) {
+            // This is a copy-on-write fault that has copied the page, and has yet to map the copy.
             out.putNibble(TypeCodes.CALL_COPYING);
             out.putVa(fault.va());
             out.putPfn(fault.from());

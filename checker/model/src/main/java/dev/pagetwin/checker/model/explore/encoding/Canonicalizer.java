@@ -7,21 +7,22 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Symmetry reduction. Two states that differ only in how their address spaces, page frames and swap slots are numbered
- * behave alike, so the search needs to visit only one of them. This class renumbers a state in a canonical way, so that
- * such states get the same encoding. The result still encodes a whole state, so states that really differ never share
- * it.
+ * Renumbers a state so that the exhaustive search has fewer states to visit (symmetry reduction). Two states behave
+ * alike if they differ only in their <em>ids</em>: the numbers of their address spaces, page frames and swap slots.
+ * This class gives such states the same <em>canonical</em> encoding, so the search visits only one of them. The
+ * encoding still describes the whole state, so states that really differ keep different encodings.
  *
  * <ol>
- *   <li>The address spaces are sorted by a hash of their contents. If some hashes are equal, each sorted permutation is
- *       tried.
+ *   <li>The address spaces are sorted by a hash of their contents. If some hashes are equal, several orders are sorted,
+ *       and steps 2 and 3 run for each of them.
  *   <li>{@link FrameAndSlotNumbering} numbers the frames and slots.
- *   <li>The state is encoded with the new ids, and the lexicographically smallest encoding wins.
+ *   <li>The state is encoded with the new ids. The lexicographically smallest of these encodings is the canonical one.
  * </ol>
  *
  * <p>With large folios, several swap devices or dynamic tag storage, a frame or slot cannot take just any number. For
  * example, the frames of a folio must stay adjacent. Step 2 then tries each valid permutation instead, as listed by
- * {@link FolioPermutations}. Addresses and file offsets are never renumbered, because ranges are walked in order.
+ * {@link FolioPermutations}. Virtual addresses and file offsets are never renumbered, because the kernel walks a range
+ * in ascending order.
  */
 public final class Canonicalizer {
     private final StateSections sections;
@@ -29,7 +30,7 @@ public final class Canonicalizer {
     private final FrameAndSlotNumbering frameAndSlotNumbering;
     private final int[][] mmPermutations;
 
-    /** Whether frames and slots take their ids from the two lists below, which are empty otherwise. */
+    /** Whether step 2 tries all permutations in the two lists below. If false, the lists are empty. */
     private final boolean triesAllPermutations;
 
     private final List<int[]> framePermutations;
@@ -38,13 +39,13 @@ public final class Canonicalizer {
     /** For each address space of the current state, the hash of its contents. */
     private final long[] mmHashes;
 
-    /** The {@link IdKinds} whose old ids are appended to the encoding; see {@link #canonicalEncodingKeepingIds}. */
+    /** The kinds of id that were passed to {@link #canonicalEncodingKeepingIds}. Empty by default. */
     private BitSet kindsStoredByDesign = new BitSet();
 
     private Bits smallestEncoding = new Bits();
     private Bits currentEncoding = new Bits();
 
-    /** @param state the buffer that {@link MachineEncoder} writes to */
+    /** @param state the buffer into which {@link MachineEncoder} writes each state that is to be renumbered */
     public Canonicalizer(Bounds bounds, AnnotatedBits state) {
         this.sections = new StateSections(bounds, state);
         this.renumbering = new Renumbering(bounds);
@@ -59,9 +60,10 @@ public final class Canonicalizer {
     }
 
     /**
-     * The canonical encoding of the state that was encoded last, valid until the next call.
+     * The canonical encoding of the state that is now in the constructor's buffer. The next call overwrites the result.
      *
-     * @param hidden implementation state that the specification lacks, or null for the specification alone
+     * @param hidden state that only the implementation has, such as the tags in free frames. It is included in the
+     *     encoding. Null in a search of the specification alone
      */
     public Bits canonicalEncoding(@Nullable HiddenState hidden) {
         sections.setHiddenState(hidden);
@@ -86,8 +88,9 @@ public final class Canonicalizer {
     }
 
     /**
-     * Like {@link #canonicalEncoding}, for a design that stores some kinds of id in its own state, where they cannot be
-     * renumbered. The old ids of those kinds become part of the result, so that states that differ in them stay apart.
+     * Like {@link #canonicalEncoding}, but states that differ in certain kinds of id get different encodings. A
+     * <em>design</em>, the user's own code for saving tags, may need this. If it stores PFNs, say, in its own data
+     * structures, this class cannot renumber them there. So the original ids of that kind are appended to the encoding.
      *
      * @param storedKinds the {@link IdKinds} that the design stores
      */
@@ -96,6 +99,7 @@ public final class Canonicalizer {
         return canonicalEncoding(hidden);
     }
 
+    /** Whether the hashes of the address spaces are ascending when they are taken in this order. */
     private boolean isSortedByHash(int[] mms) {
         for (int i = 1; i < mms.length; i++) {
             if (mmHashes[mms[i]] < mmHashes[mms[i - 1]]) {

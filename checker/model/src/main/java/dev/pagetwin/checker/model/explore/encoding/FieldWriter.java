@@ -12,11 +12,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Appends the single fields of a state, such as a PFN or a flag, to a bit string. {@link MachineEncoder} uses it, and
- * {@link FieldReader} reads the fields back. The places of process ids, PFNs and swap slots are recorded, so that
- * {@link Canonicalizer} can renumber them.
+ * {@link FieldReader} reads the fields back. Process numbers, PFNs and swap slots are called <em>ids</em>. The bit
+ * string records where each id is, so that {@link Canonicalizer} can renumber the ids later.
  */
 final class FieldWriter {
-    /** The width of an enum constant, a tag, a data value, a folio order and one of the {@link TypeCodes}. */
+    /** The width of a small value: an enum constant, a tag, a page's data, a folio order or a type code. */
     static final int NIBBLE_BITS = 4;
 
     private final int idBits;
@@ -27,15 +27,16 @@ final class FieldWriter {
         this.out = out;
     }
 
-    /** The width of an id, and of a length in pages. */
+    /** The width in bits of an id, and also of an address, a file offset or a length in pages. */
     static int idBits(Bounds bounds) {
-        // A length can be as large as vas() itself, so it needs one more value than an address.
+        // With vas() virtual pages, an address is 0 to vas() - 1, but a length is 0 to vas().
         int lengths = bounds.vas() + 1;
         int mostValues =
                 Collections.max(List.of(bounds.mms(), lengths, bounds.pages(), bounds.slots(), bounds.offsets()));
         return Bits.bitsNeededFor(mostValues);
     }
 
+    /** Starts the next section of the state. Each process, frame and swap slot has a section of its own. */
     void beginSection() {
         out.beginSection();
     }

@@ -10,18 +10,24 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * The ways in which symmetry reduction may renumber page frames or swap slots, when not every numbering is valid. A
- * permutation is an array of ids, and the identity comes first in each list.
+ * Lists the valid ways to renumber page frames or swap slots. The exhaustive search renumbers them to recognise states
+ * that differ only in their numbering (symmetry reduction). A permutation is an array of <em>ids</em>, that is, of
+ * frame or slot numbers. The identity comes first in each list.
  *
- * <p>Ids move only in aligned <em>groups</em> of the largest folio size, which keeps large folios aligned and
- * contiguous. With folios of two pages and four frames, the permutations are {@code [0, 1, 2, 3]} and
- * {@code [2, 3, 0, 1]}. A trailing partial group stays in place. Each group also has a <em>class</em>, a number such as
- * that of its swap device. Two groups may change places only if they have the same class.
+ * <p>Two rules limit the permutations:
+ *
+ * <ul>
+ *   <li>Ids move only in aligned <em>groups</em> of the largest folio size, which keeps large folios aligned and
+ *       contiguous. With folios of two pages and four frames, the permutations are {@code [0, 1, 2, 3]} and
+ *       {@code [2, 3, 0, 1]}. A trailing partial group stays in place.
+ *   <li>Each group has a <em>class</em>, and only groups of the same class may change places. For example, the class of
+ *       a group of slots is the number of its swap device.
+ * </ul>
  */
 public final class FolioPermutations {
     /**
-     * The limit on the number of permutations, because each costs one encoding per state. If permuting a class would
-     * exceed the limit, the groups of that class stay in place.
+     * The limit on the number of permutations, because the search encodes each state once per permutation. If permuting
+     * the groups of a class would exceed the limit, those groups stay in place.
      */
     private static final int MAX_PERMUTATIONS = 24;
 
@@ -31,8 +37,8 @@ public final class FolioPermutations {
     private FolioPermutations() {}
 
     /**
-     * The permutations of frames. With dynamic tag storage, groups change places only if one page holds the tags of
-     * both.
+     * The permutations of frames. With dynamic tag storage, the tags of each frame lie in a fixed page of RAM. Two
+     * groups may then change places only if their tags lie in the same page.
      */
     public static List<int[]> frames(Bounds bounds) {
         return permuteGroups(
@@ -48,20 +54,25 @@ public final class FolioPermutations {
         int perDevice = bounds.slots() / bounds.devices();
         int groupSize = 1 << bounds.order();
         return permuteGroups(bounds.slots(), bounds.order(), first -> {
-            boolean liesOnOneDevice = first % perDevice + groupSize <= perDevice;
-            return liesOnOneDevice ? first / perDevice : immovableClass(first);
+            int offsetOnDevice = first % perDevice;
+            int device = first / perDevice;
+            boolean liesOnOneDevice = offsetOnDevice + groupSize <= perDevice;
+            return liesOnOneDevice ? device : immovableClass(first);
         });
     }
 
     /**
-     * A class that contains only the group starting at {@code first}, so that this group never moves. The number is
-     * negative, unlike those of all shared classes.
+     * A class that contains only the group starting at {@code first}, so that this group never moves. It is negative,
+     * so it cannot equal the number of a device or a page.
      */
     private static int immovableClass(int first) {
         return -1 - first;
     }
 
-    /** The page that holds all tags of a group, or the group's {@link #immovableClass} if no single page does. */
+    /**
+     * The class of the group of frames that starts at {@code first}: the PFN of the page that holds all its tags. If
+     * there is no such page, the group cannot move.
+     */
     private static int tagPageOfGroup(Bounds bounds, int first) {
         int last = first + (1 << bounds.order()) - 1;
         for (Region region : bounds.regions()) {
@@ -79,13 +90,17 @@ public final class FolioPermutations {
      */
     private static List<int[]> permuteGroups(int count, int order, IntUnaryOperator classOf) {
         int groupSize = 1 << order;
-        Map<Integer, List<Integer>> classes = new TreeMap<>();
+        // A group is represented by its first id.
+        Map<Integer, List<Integer>> groupsByClass = new TreeMap<>();
         for (int first = 0; first + groupSize <= count; first += groupSize) {
-            classes.computeIfAbsent(classOf.applyAsInt(first), number -> new ArrayList<>())
+            groupsByClass
+                    .computeIfAbsent(classOf.applyAsInt(first), number -> new ArrayList<>())
                     .add(first);
         }
-        List<int[]> permutations = List.of(IntStream.range(0, count).toArray());
-        for (List<Integer> groups : classes.values()) {
+        int[] identity = IntStream.range(0, count).toArray();
+        List<int[]> permutations = List.of(identity);
+        for (List<Integer> groups : groupsByClass.values()) {
+            // Permuting n groups multiplies the number of permutations by n!.
             boolean staysWithinLimit = factorial(groups.size()) <= MAX_PERMUTATIONS / permutations.size();
             if (staysWithinLimit) {
                 permutations = withEachArrangementOf(groups, groupSize, permutations);
@@ -95,18 +110,21 @@ public final class FolioPermutations {
     }
 
     /**
-     * Combines each permutation so far with each arrangement of one more class. {@code groups} holds the first id of
-     * each group in that class.
+     * Combines each of the permutations found so far with each order of the groups of one more class.
+     *
+     * @param groups the first id of each group in that class
      */
-    private static List<int[]> withEachArrangementOf(List<Integer> groups, int groupSize, List<int[]> ofOtherGroups) {
+    private static List<int[]> withEachArrangementOf(List<Integer> groups, int groupSize, List<int[]> foundSoFar) {
         List<int[]> permutations = new ArrayList<>();
-        for (int[] others : ofOtherGroups) {
+        for (int[] original : foundSoFar) {
             for (int[] arrangement : Permutations.all(groups.size())) {
-                int[] numbers = others.clone();
+                int[] rearranged = original.clone();
                 for (int i = 0; i < arrangement.length; i++) {
-                    System.arraycopy(others, groups.get(arrangement[i]), numbers, groups.get(i), groupSize);
+                    int source = groups.get(arrangement[i]);
+                    int destination = groups.get(i);
+                    System.arraycopy(original, source, rearranged, destination, groupSize);
                 }
-                permutations.add(numbers);
+                permutations.add(rearranged);
             }
         }
         return permutations;

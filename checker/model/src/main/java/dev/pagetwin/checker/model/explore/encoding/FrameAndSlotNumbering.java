@@ -4,16 +4,21 @@ import dev.pagetwin.spec.Bounds;
 import java.util.Arrays;
 
 /**
- * Gives the frames and swap slots of a state new ids that do not depend on their old ids. {@link Canonicalizer} uses it
- * when any frame or slot may take any id. The new ids are given out in ascending order:
+ * Renumbers the page frames and swap slots of a state, in an order that does not depend on their old numbers (ids). Two
+ * states that differ only in these ids then become equal. {@link Canonicalizer} uses this class when any frame or slot
+ * may take any id. The new ids are given out in ascending order:
  *
  * <ol>
  *   <li>First come the frames and slots that PTEs, calls in progress and the page cache refer to, in the order of these
  *       references.
- *   <li>Next come the frames and slots that the swap cache or a migration links to an already numbered frame or slot.
- *   <li>The rest are sorted by a hash of their contents. Equal hashes mean equal contents, so either order gives the
- *       same encoding.
+ *   <li>Next come the frames and slots that are linked to a numbered one. The swap cache links a frame and a slot, and
+ *       a migration links two frames.
+ *   <li>The rest are sorted by a hash of their contents. If two hashes are equal, the contents are taken to be equal,
+ *       so the order of the two does not matter.
  * </ol>
+ *
+ * <p>The state is a bit string. It has a <em>section</em> for each address space, frame and slot, and one for the shmem
+ * file. For each section, {@link AnnotatedBits} lists the ids that occur in it.
  */
 final class FrameAndSlotNumbering {
     private static final int NONE = -1;
@@ -39,8 +44,9 @@ final class FrameAndSlotNumbering {
     }
 
     /**
-     * Finds each frame's swap slot and migration partner. Call this once for each state, before {@link #assignAll}. A
-     * slot id in the frame's section is its swap slot, and a frame id there is its partner.
+     * Fills {@link #slotOfFrame} and {@link #migrationPartnerOf}. Call this once for each state, before
+     * {@link #assignAll}. The section of a frame contains at most two ids: its swap slot, and the frame that it
+     * migrates to.
      */
     void findSlotsAndMigrationPartners() {
         Arrays.fill(slotOfFrame, NONE);
@@ -62,13 +68,16 @@ final class FrameAndSlotNumbering {
     void assignAll() {
         renumbering.clear(IdKinds.PAGE);
         renumbering.clear(IdKinds.SLOT);
+        // 1. The frames and slots that the address spaces and the file refer to.
         for (int mm : renumbering.oldIds(IdKinds.MM)) {
             assignReferencedBy(sections.sectionOfMm(mm));
         }
         assignReferencedBy(sections.sectionOfFile());
 
+        // 2. The frames and slots that are linked to those.
         assignLinked();
 
+        // 3. The rest, by their hashes.
         while (renumbering.unassignedCount(IdKinds.PAGE) > 0) {
             renumbering.assignNextId(IdKinds.PAGE, unassignedWithSmallestHash(IdKinds.PAGE));
             assignLinked();
@@ -88,8 +97,9 @@ final class FrameAndSlotNumbering {
     }
 
     /**
-     * Numbers the frames and slots that are reachable from those already numbered. This is a breadth-first search: the
-     * numbered frames and slots, in the order of their new ids, are its two queues.
+     * Numbers the frames and slots that are linked, directly or not, to those already numbered. This is a breadth-first
+     * search with two queues. The queues are the arrays in which {@link #renumbering} lists the old ids in their new
+     * order. So giving a frame or slot its new id also appends it to its queue.
      */
     private void assignLinked() {
         int[] frameQueue = renumbering.oldIds(IdKinds.PAGE);
@@ -125,6 +135,7 @@ final class FrameAndSlotNumbering {
         }
     }
 
+    /** Among the frames or slots that have no new id yet, finds the one with the smallest hash. Returns its old id. */
     private int unassignedWithSmallestHash(int kind) {
         boolean isOnlyOneLeft = renumbering.unassignedCount(kind) == 1;
         int smallest = NONE;

@@ -63,6 +63,7 @@ public final class MachineDecoder {
         IdMap<Pfn, Folio> folios = boot.folios();
         IdMap<Pfn, Page> pages = boot.pages();
         for (int i = 0; i < bounds.pages(); i++) {
+            // A frame has its folio, if it is the folio's first frame, and then its own content.
             boolean isFirstFrameOfFolio = in.readFlag();
             if (isFirstFrameOfFolio) {
                 folios = folios.with(Pfn.of(i), readFolio());
@@ -90,6 +91,10 @@ public final class MachineDecoder {
         return in.wordsRead();
     }
 
+    /**
+     * Reads each virtual page of a process, and then its system call or fault in progress. The <em>expected
+     * content</em> of a virtual page is the data and tags that the process has stored there last.
+     */
     private Mm readAddressSpace() {
         IdMap<Va, Vma> vmas = emptyMm.vmas();
         IdMap<Va, Pte> ptes = emptyMm.ptes();
@@ -123,6 +128,7 @@ public final class MachineDecoder {
         return new Mm(vmas, ptes, expectedContents, callInProgress, pins, pmdMappings);
     }
 
+    /** Reads a page that is pinned for a device. It is "placed" if its address has not been unmapped or moved since. */
     private PinnedPage readPin() {
         return new PinnedPage(in.readPfn(), /* write= */ in.readFlag(), /* placed= */ in.readFlag());
     }
@@ -148,7 +154,7 @@ public final class MachineDecoder {
                         /* tagged= */ in.readFlag(),
                         /* dirty= */ in.readFlag(),
                         AccessFlag.values()[in.readNibble()],
-                        /* waits= */ in.readFlag());
+                        /* waits= */ in.readFlag()); // whether the PTE waits for tag storage
             case TypeCodes.PTE_SWAP -> new Pte.Swap(in.readSlot(), /* exclusive= */ in.readFlag());
             case TypeCodes.PTE_MIGRATION ->
                 new Pte.Migration(
@@ -183,6 +189,7 @@ public final class MachineDecoder {
                 /* reserved= */ in.readFlag());
     }
 
+    /** Reads an expected content. It is discardable after {@code MADV_FREE}. */
     private Content readContent() {
         return new Content(/* data= */ in.readNibble(), readTags(), /* discardable= */ in.readFlag());
     }

@@ -24,12 +24,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Encodes states of the specification as bit strings, so that the exhaustive search can hash and store them.
- * {@link MachineDecoder} reads them back. Two states are equal exactly if their encodings are.
- * {@code MachineEncoderTest} fails if a component of the state is missing here. Not thread-safe.
+ * {@link MachineDecoder} reads them back. Two states have the same encoding if and only if they are equal.
+ * {@code MachineEncoderTest} fails if this class forgets a component of the state. Not thread-safe.
  *
  * <p>The encoding is divided into <em>sections</em>, which {@link Canonicalizer} can reorder: one for each address
- * space, frame and swap slot, and a last one for the shmem file and the swap devices. An optional value is written as
- * one bit, followed by the value if there is one.
+ * space, frame and swap slot, and a last one for the shmem file and the swap devices.
+ *
+ * <p>An optional value is written as one bit, followed by the value if there is one. {@code putPresence(value)} writes
+ * that bit, and returns whether the value is non-null.
  */
 public final class MachineEncoder {
     private final Bounds bounds;
@@ -73,7 +75,8 @@ public final class MachineEncoder {
         out.beginSection();
         for (int i = 0; i < bounds.offsets(); i++) {
             putFileEntry(m.file().entries().get(Offset.of(i)));
-            putContent(m.file().ghost().at(Offset.of(i)));
+            Content expectedContent = m.file().ghost().at(Offset.of(i));
+            putContent(expectedContent);
         }
         for (int i = 0; i < bounds.devices(); i++) {
             out.putNibble(m.devices().at(SwapDeviceId.of(i)).ordinal());
@@ -88,6 +91,7 @@ public final class MachineEncoder {
             Va va = Va.of(i);
             putVma(mm.vmas().get(va));
             putPte(mm.ptes().get(va));
+            // The data and tags that the process has stored here last, and must read back.
             Content expectedContent = mm.ghost().get(va);
             PinnedPage pin = mm.pins().get(va);
             Leaf pmdMapping = mm.leaves().get(va);
@@ -104,9 +108,9 @@ public final class MachineEncoder {
                 out.putNibble(pmdMapping.order());
             }
         }
-        Call call = mm.call();
-        if (out.putPresence(call)) {
-            CallEncoder.put(call, out);
+        Call callInProgress = mm.call();
+        if (out.putPresence(callInProgress)) {
+            CallEncoder.put(callInProgress, out);
         }
     }
 

@@ -4,8 +4,9 @@ import dev.pagetwin.spec.Bounds;
 import java.util.Arrays;
 
 /**
- * A mapping from the ids of address spaces, frames and swap slots in a state to the new ids that {@link Canonicalizer}
- * gives them. Each parameter {@code kind} is one of the {@link IdKinds}. One instance is reused for all states.
+ * Maps the old numbers (ids) of a state's address spaces, frames and swap slots to the new ids that
+ * {@link Canonicalizer} gives them. The parameter {@code kind} selects one of these three; see {@link IdKinds}. The ids
+ * of a kind are set either all at once, or one by one. One instance is reused for all states.
  */
 final class Renumbering {
     private static final int UNASSIGNED = -1;
@@ -20,7 +21,7 @@ final class Renumbering {
     private final int[] assignedCounts = new int[IdKinds.COUNT];
 
     Renumbering(Bounds bounds) {
-        // The first row, for address spaces, is always replaced by setPermutation().
+        // The row for address spaces starts empty, because their ids are always set by setPermutation().
         this.newIds = new int[][] {{}, new int[bounds.pages()], new int[bounds.slots()]};
         this.oldIds = new int[][] {{}, new int[bounds.pages()], new int[bounds.slots()]};
     }

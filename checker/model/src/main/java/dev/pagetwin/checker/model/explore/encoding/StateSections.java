@@ -5,12 +5,13 @@ import dev.pagetwin.spec.Bounds;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The encoded state that {@link Canonicalizer} works on, with access to its sections: one for each address space, frame
- * and swap slot, and one for the shmem file. This class hashes single sections, and copies all of them with new ids.
- * The state is never decoded.
+ * Gives {@link Canonicalizer} access to an encoded state, without decoding it. The state is a bit string with a
+ * <em>section</em> for each address space, frame and swap slot, and one for the shmem file. The sections refer to each
+ * other by <em>ids</em>, the numbers of address spaces, frames and slots. This class can hash a section while ignoring
+ * its ids, and can copy the whole state with new ids.
  */
 final class StateSections {
-    /** The width of a tag or a data value in the encoding. */
+    /** The width in bits of a tag, and of the number that stands for a page's data. */
     private static final int VALUE_BITS = 4;
 
     /** The width of {@link HiddenState#dirtyLines}, which records the dirty CPU cache lines of a tag storage frame. */
@@ -106,6 +107,7 @@ final class StateSections {
         }
     }
 
+    /** Copies the sections of all address spaces, frames or slots, as {@code kind} says, in their new order. */
     private void copySections(int kind, int firstSection, Renumbering renumbering, Bits out) {
         for (int oldId : renumbering.oldIds(kind)) {
             state.copySection(firstSection + oldId, renumbering.newIdsByKind(), out);

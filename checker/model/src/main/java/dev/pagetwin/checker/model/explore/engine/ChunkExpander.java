@@ -1,15 +1,16 @@
 package dev.pagetwin.checker.model.explore.engine;
 
 /**
- * Computes successors for one thread of a breadth-first search. The <em>frontier</em> holds the states that are still
- * to be expanded. It comes in <em>chunks</em>, which are arrays of consecutive encoded states.
+ * Computes the successors of states, for one thread of a breadth-first search. The states come in <em>chunks</em>,
+ * which are arrays of consecutive encoded states.
  *
- * <p>For each state, this class calls the model's {@link Expander}, and is itself the {@link Sink} that receives the
- * transitions. It counts them, records violations, and passes the successors to a {@link SuccessorCollector}.
- * {@link SliceWorker} then sends each successor to the worker that owns it.
+ * <p>For each state, this class calls the model's {@link Expander}. The expander reports each transition (an edge from
+ * that state to a successor) by calling back one of this class's {@link Sink} methods. These methods count the
+ * transitions, record violations, and collect the successors in a {@link SuccessorBatch}.
  *
- * <p>An <em>action</em> is the number of an operation. An <em>ordinal</em> numbers the transitions of one state: 0, 1,
- * 2 and so on.
+ * <p>A transition has two numbers. Its <em>action</em> says which operation it runs. Its <em>ordinal</em> is its index
+ * among the transitions of its state. A state has a <em>key</em> of one or two longs, which identifies it, and may have
+ * a <em>payload</em>, its full encoding.
  */
 final class ChunkExpander implements Sink {
     private final Expander expander;
@@ -23,15 +24,15 @@ final class ChunkExpander implements Sink {
     private final SuccessorCollector collector;
 
     /**
-     * The length of an encoded state in longs. The length is 0 if a state is only a key of one word, and the negative
-     * value {@link Model#VARIABLE} if states differ in length.
+     * The length of a payload in longs. It is 0 if states have no payload, because a one-word key holds the whole
+     * state. It is {@link Model#VARIABLE}, which is negative, if payloads differ in length.
      */
     private final int payloadWords;
 
-    /** For each action, the {@link #stateSerial} of the last state in which it was taken. */
+    /** For each action, the {@link #stateSerial} of the last state that had a transition with this action. */
     private final long[] lastCountedState;
 
-    /** The number that identifies the chunk's first state in the frontier. The next states have the next numbers. */
+    /** The position of the chunk's first state. A position identifies a state within its level of the search. */
     private long firstPosition;
 
     /** The index in the chunk of the state that is being expanded. */
@@ -56,7 +57,10 @@ final class ChunkExpander implements Sink {
         return tally;
     }
 
-    /** Puts the initial states into the batch. They arrive like successors, so the counts are cleared afterwards. */
+    /**
+     * Puts the initial states into the batch. The expander reports them as if they were successors. They are not
+     * reached by real transitions, so the statistics are cleared afterwards.
+     */
     void initial(SuccessorBatch batch) {
         beginChunk(batch, /* chunkPosition= */ 0);
         expander.emitInitialStates(this);
@@ -120,7 +124,8 @@ final class ChunkExpander implements Sink {
     public void successor(int action, long key) {
         int ordinal = nextOrdinal++;
         countTransition(action);
-        collector.add(SuccessorBatch.packOrigin(parentIndex, ordinal, action), key);
+        long origin = SuccessorBatch.packOrigin(parentIndex, ordinal, action);
+        collector.add(origin, key);
     }
 
     /**
@@ -137,12 +142,13 @@ final class ChunkExpander implements Sink {
         }
         int ordinal = nextOrdinal++;
         countTransition(action);
-        collector.add(SuccessorBatch.packOrigin(parentIndex, ordinal, action), hi, lo, words, from, length);
+        long origin = SuccessorBatch.packOrigin(parentIndex, ordinal, action);
+        collector.add(origin, hi, lo, words, from, length);
     }
 
     /**
-     * Counts a transition. One action may have several transitions from a state, so the state itself is counted only
-     * with the first of them.
+     * Counts a transition of an action. If it is the action's first transition from the current state, also counts the
+     * state as one in which the action is enabled.
      */
     private void countTransition(int action) {
         tally.transitionsByAction[action]++;

@@ -1,15 +1,17 @@
 package dev.pagetwin.checker.model.explore.engine;
 
 /**
- * The first violations found while one slice expands one level. A state is given by its position in the level, and the
- * lowest position wins, so the result does not depend on the number of slices. There are three kinds:
+ * Remembers the first violation of each kind in one level of a breadth-first search. A state is identified by its
+ * <em>position</em>, its number within the level. The first violation is the one at the lowest position, so the result
+ * does not depend on how the level is divided among threads. There are three kinds:
  *
  * <ul>
- *   <li>A bad state violates an invariant. The expansion of the slice stops at once, since states are expanded in
- *       order.
- *   <li>A bad step is a transition that violates a property. Its trace is one step longer than that of a bad state, so
- *       the expansion goes on in case the level has a bad state too.
- *   <li>A stalled state violates a progress property.
+ *   <li>A <em>bad state</em> violates an invariant. A thread that finds one stops at once, because its remaining states
+ *       have higher positions.
+ *   <li>A <em>bad step</em> leads from a state of the level to a successor, and violates a property on the way. A
+ *       thread that finds one goes on, because a bad state in the same level would give a trace that is one step
+ *       shorter.
+ *   <li>A <em>stalled state</em> cannot make progress, as in a deadlock.
  * </ul>
  */
 final class FirstViolations {
@@ -18,7 +20,7 @@ final class FirstViolations {
 
     private long badStatePosition = NONE;
 
-    // The first bad step: the state from which it starts, and its index among that state's transitions.
+    // The first bad step: the state from which it starts (its parent), and its index among the steps from that state.
     private long badStepParentPosition = NONE;
     private int badStepOrdinal;
 

@@ -6,8 +6,9 @@ import java.util.List;
 
 /**
  * Builds the {@link Slice} of the next search level from the previous slice and the messages sent to it. A slice is one
- * worker's share of all states, and consists of several hash partitions. {@link SliceWorker#accept} uses a builder
- * once:
+ * Builds one worker's {@link Slice} for the next level of a breadth-first search. The states are divided by their hash
+ * into <em>partitions</em>, and a slice holds the states of several partitions. The inputs are the worker's previous
+ * slice, and the messages in which all workers have sent it successor states. A builder is used once:
  *
  * <ol>
  *   <li>The successor states in the messages are sorted into one {@link PartitionInbox} for each partition.
@@ -19,7 +20,10 @@ final class NextSliceBuilder {
     /** The number of received words to buffer before delivering them to the inboxes. */
     private static final int MAX_BUFFERED_WORDS = 1 << 21;
 
+    /** The length in longs of a state's key, which identifies the state. */
     private final int keyWords;
+
+    /** The length in longs of a state's full encoding; see {@link Model#payloadWords} for special values. */
     private final int payloadWords;
 
     /** Log2 of the number of partitions in the whole search. */
@@ -42,7 +46,7 @@ final class NextSliceBuilder {
         this.inboxes = new PartitionInbox[partitionCount];
     }
 
-    /** Returns the next slice. The messages must be in address order. */
+    /** Returns the next slice. The messages must be sorted by {@link ShuffleMessage#address}. */
     Slice build(Iterator<ShuffleMessage> messages) {
         createInboxes();
         receive(messages);
@@ -62,7 +66,7 @@ final class NextSliceBuilder {
         }
     }
 
-    /** Sorts the successors in the messages into the inboxes, and stores the slice's own report. */
+    /** Sorts the successors in the messages into the inboxes. */
     private void receive(Iterator<ShuffleMessage> messages) {
         List<SuccessorMessage> buffered = new ArrayList<>();
         long bufferedWords = 0;
@@ -70,7 +74,7 @@ final class NextSliceBuilder {
             ShuffleMessage message = messages.next();
             long sequenceNumber = ShuffleMessage.sequenceNumber(message.address());
             if (sequenceNumber == ShuffleMessage.REPORT_SEQUENCE_NUMBER) {
-                // This is the slice's message to itself, with the statistics of its expansion.
+                // This message holds no states. The worker has sent itself its statistics for the previous level.
                 next.report = message.words();
                 continue;
             }
@@ -84,7 +88,7 @@ final class NextSliceBuilder {
         deliverAndClear(buffered);
     }
 
-    /** Delivers buffered messages one partition at a time, to keep that partition's table in the CPU cache. */
+    /** Delivers buffered messages one partition at a time, so that the inbox's hash table stays in the CPU cache. */
     private void deliverAndClear(List<SuccessorMessage> buffered) {
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
             int partition = previous.firstPartition + partitionIndex;
@@ -96,9 +100,13 @@ final class NextSliceBuilder {
         buffered.clear();
     }
 
-    /** Makes the unvisited states in the inboxes the frontier. Each segment of their lists becomes one chunk. */
+    /**
+     * Builds the frontier from the unvisited states in the inboxes. An inbox returns its states in several arrays,
+     * called segments. Each segment becomes one chunk.
+     */
     private void buildFrontier() {
         List<SegmentedRecords.Segment> chunks = new ArrayList<>();
+        // For each chunk, where its first state is: the partition, and the index within that partition.
         List<Long> chunkPositions = new ArrayList<>();
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
             int partition = previous.firstPartition + partitionIndex;

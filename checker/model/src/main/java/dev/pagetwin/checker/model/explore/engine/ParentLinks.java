@@ -3,12 +3,18 @@ package dev.pagetwin.checker.model.explore.engine;
 import java.util.Arrays;
 
 /**
- * The parent links of the states of one partition and level, from which {@link TraceRebuilder} rebuilds a trace. A link
- * is the {@link StatePosition} of the state's parent in the previous level, and the state's <em>ordinal</em>: its index
- * among that parent's successors.
+ * Stores how each state of a breadth-first search was reached, so that {@link TraceRebuilder} can rebuild the steps to
+ * a failure. One instance serves the states of one hash partition in one level. The <em>link</em> of a state consists
+ * of two numbers:
  *
- * <p>The links are stored in the order of their states, each as two varints: the distance from the previous link's
- * parent, and the ordinal. Parents arrive in ascending order, so a link takes about two bytes.
+ * <ul>
+ *   <li>the <em>parent</em>: the {@link StatePosition} of the state in the previous level from which it was reached;
+ *   <li>the <em>ordinal</em>: the index of the state among that parent's successors.
+ * </ul>
+ *
+ * <p>The links are stored in the order of their states, each as two varints (integers of variable length). The parents
+ * are ascending, so only the difference from the previous parent is stored: parents 5, 5, 8 become 5, 0, 3. A link then
+ * takes about two bytes.
  */
 final class ParentLinks {
     /** Room for two varints of 64 bits. */
@@ -20,11 +26,15 @@ final class ParentLinks {
     private static final int CONTINUATION_BIT = 0x80;
 
     private byte[] bytes;
+
+    /** How many of the {@link #bytes} hold links. */
     private int used;
+
+    /** The parent of the link that was added last. */
     private long lastParent;
 
     ParentLinks() {
-        this(new byte[64], 0);
+        this(new byte[64], /* used= */ 0);
     }
 
     private ParentLinks(byte[] bytes, int used) {
@@ -32,6 +42,7 @@ final class ParentLinks {
         this.used = used;
     }
 
+    /** Wraps the bytes of a trimmed instance, so that its links can be read. */
     static ParentLinks fromBytes(byte[] bytes) {
         return new ParentLinks(bytes, bytes.length);
     }

@@ -5,32 +5,44 @@ import dev.pagetwin.checker.model.explore.engine.keys.SortedRuns;
 import java.util.BitSet;
 
 /**
- * Collects the successor states that arrive for one hash partition during one search level, and keeps the first arrival
- * of each. When all have arrived, {@link SliceWorker} has it drop the states that earlier levels have visited. The rest
- * are the partition's next frontier.
+ * Collects the new states of one <em>partition</em> during one level of a breadth-first search. The search divides all
+ * states into partitions by their hash. If a state arrives several times, the inbox keeps only the first arrival. At
+ * the end of the level, {@link #takeUnvisited} drops the states that earlier levels have visited. The remaining states
+ * are expanded in the next level.
  *
- * <p>For each state the inbox stores a <em>header</em>: its key, the position of its parent, and its origin (see
- * {@link SuccessorBatch#packOrigin}). The payloads (the encoded states) are stored separately, in the same order. Both
- * are kept in a {@link SegmentedRecords}, an append-only list of records.
+ * <p>The inbox has two lists, both in the order of arrival. The list of <em>payloads</em> holds the full encoding of
+ * each state. The list of <em>headers</em> holds three items for each state:
+ *
+ * <ul>
+ *   <li>its <em>key</em>, one or two longs that identify the state;
+ *   <li>the position of its <em>parent</em>, the state in the previous level from which it was reached;
+ *   <li>its <em>origin</em>, a long that packs the action (operation) that led to the state, and the state's ordinal
+ *       (index) among the parent's successors.
+ * </ul>
  */
 final class PartitionInbox {
-    /** The size of a frontier chunk in words. Larger chunks need fewer messages, but more memory. */
+    /**
+     * The size in longs of the arrays in which states are stored. The next level expands one such chunk at a time.
+     * Larger chunks need fewer messages between workers, but more memory.
+     */
     private static final int CHUNK_WORDS = 1 << 13;
 
-    // The words of a header that follow its key.
+    // The offsets of the words that follow the key in a header, and their number.
     private static final int PARENT = 0;
     private static final int ORIGIN = 1;
     private static final int WORDS_AFTER_KEY = 2;
 
     private final int keyWords;
 
-    /** Whether states have payloads. If not, each state is its own key. */
+    /** Whether states have payloads. If not, the key holds the whole state. */
     private final boolean hasPayloads;
 
-    /** The length of a state in the frontier, or {@link Model#VARIABLE}. */
+    /** The length in longs of a whole state, or {@link Model#VARIABLE} if states differ in length. */
     private final int stateWords;
 
+    /** The set of keys that have arrived. It numbers them in the order of arrival. */
     private final ArrivedKeys arrivals;
+
     private final SegmentedRecords headers;
     private final SegmentedRecords payloads;
     private final long[] headerBuffer;
@@ -61,15 +73,17 @@ final class PartitionInbox {
     }
 
     /**
-     * Returns the states that were not visited before, in arrival order. Stores their keys, parent links and counts in
-     * the next slice.
+     * Returns the states that were not visited before, in the order of arrival. Also records them in {@code next}:
+     * their keys, the links to their parents, and how many of them each action has reached.
      *
-     * @param partitionIndex the index of this partition within the two slices
+     * @param before the data of this partition's worker after the previous level
+     * @param next the same worker's data after this level, which is being built
+     * @param partitionIndex the index of this partition among the worker's partitions
      */
     SegmentedRecords takeUnvisited(Slice before, Slice next, int partitionIndex) {
-        long[][] visitedRuns = before.visitedRuns[partitionIndex];
         // The visited keys are kept in sorted arrays, called runs. Find the arrivals that are among them, and add the
         // other arrivals as a new run.
+        long[][] visitedRuns = before.visitedRuns[partitionIndex];
         BitSet visited = arrivals.arrivalsFoundIn(visitedRuns);
         next.visitedRuns[partitionIndex] =
                 SortedRuns.withRunAppended(visitedRuns, arrivals.sortedRunWithout(visited), keyWords);
@@ -97,30 +111,34 @@ final class PartitionInbox {
         return unvisited;
     }
 
-    /** Points to one record of a {@link SegmentedRecords} after the other. Starts before the first. */
+    /**
+     * Walks through a {@link SegmentedRecords}, a list whose records are packed into several arrays (segments). It
+     * starts before the first record.
+     */
     private static final class Cursor {
-        private final SegmentedRecords spool;
+        private final SegmentedRecords records;
         private int segmentIndex = -1;
 
         /** The number of records in the current segment that follow the current record. */
         private int recordsLeft;
 
+        // The current record starts at words[offset].
         private long[] words = {};
         private int offset;
 
-        private Cursor(SegmentedRecords spool) {
-            this.spool = spool;
+        private Cursor(SegmentedRecords records) {
+            this.records = records;
         }
 
         private void advance() {
             if (recordsLeft == 0) {
                 segmentIndex++;
-                SegmentedRecords.Segment segment = spool.segments().get(segmentIndex);
+                SegmentedRecords.Segment segment = records.segments().get(segmentIndex);
                 words = segment.words();
                 recordsLeft = segment.recordCount();
                 offset = 0;
             } else {
-                offset = spool.offsetOfNextRecord(words, offset);
+                offset = records.offsetOfNextRecord(words, offset);
             }
             recordsLeft--;
         }

@@ -15,17 +15,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Breadth-first search of all reachable states of a {@link Model}, on the threads of this process.
  *
- * <p>The states are divided among the threads by their hashes; a thread's share is a {@link Slice}. Each level has two
- * phases, and all threads finish one before the next begins:
+ * <p>The states are divided by their hashes into <em>partitions</em>, and each thread owns some partitions. A
+ * {@link Slice} holds a thread's states. Its <em>frontier</em> is the states whose successors are computed next. Each
+ * level of the search has two phases, and all threads finish one phase before the next begins:
  *
  * <ol>
  *   <li>Expand: each thread computes the successors of its frontier, and sends them to the inboxes of their owners.
- *   <li>Accept: each thread reads its inbox, and makes the states that it has not visited its next frontier.
+ *   <li>Accept: each thread reads its inbox. The states that it has not visited before become its next frontier.
  * </ol>
+ *
+ * <p>Each state gets a <em>parent link</em> to the state from which it was reached. If a property is violated, these
+ * links give the trace: the steps from an initial state to the violation.
  */
 public final class Search {
     /**
-     * The same number of partitions as on Spark, so that both engines report the same trace if several are shortest.
+     * The number of partitions. It affects which trace is reported if several are shortest. The search can also run on
+     * Apache Spark, which uses the same number, so that both report the same trace.
      */
     static final int PARTITIONS = 64;
 
@@ -38,13 +43,19 @@ public final class Search {
     /** The memory that all slices, parent links and messages take, in bytes. */
     private final AtomicLong bytes = new AtomicLong();
 
+    /** The {@link System#nanoTime} of the last progress report. */
     private long lastReport = System.nanoTime();
+
+    /** Whether some thread has found a state or step that violates a property. */
     private volatile boolean violated;
 
     /** Why the search must end early, or null. */
     private volatile @Nullable String stopReason;
 
-    /** @throws IllegalArgumentException if the model has too many actions, or fingerprints without payloads */
+    /**
+     * @throws IllegalArgumentException if the model has too many actions, or if it provides only a hash (fingerprint)
+     *     of each state, without the full encoding (payload)
+     */
     public Search(Model model, Options options) {
         if (model.payloadWords() == 0 && model.keys() != Model.Keys.EXACT) {
             throw new IllegalArgumentException("a model with fingerprint keys must carry payloads");
@@ -67,18 +78,18 @@ public final class Search {
     public SearchResult run() {
         try (WorkerPool pool = new WorkerPool(threads.size())) {
             // The initial states travel to their owners like successors.
-            threads.get(0).work.initialMessages().forEach(this::send);
+            threads.get(0).worker.initialMessages().forEach(this::send);
             acceptLevel(pool);
             while (coordinator.hasMore()) {
                 expandLevel(pool);
                 String reason = stopReason;
                 if (reason != null && !violated) {
-                    // The search ends early. A state that cannot make progress is still reported, if one was found.
-                    return coordinator.firstStallOrElse(coordinator.incomplete(reason), this::origin);
+                    // The search ends early. If it has found a stall, such as a deadlock, it reports that instead.
+                    return coordinator.firstStallOrElse(coordinator.incomplete(reason), this::parentLinkOf);
                 }
                 acceptLevel(pool);
             }
-            return coordinator.outcome(this::origin);
+            return coordinator.outcome(this::parentLinkOf);
         } catch (OutOfMemoryError e) {
             // Free the states, so that there is memory to build the result.
             threads.clear();
@@ -88,22 +99,22 @@ public final class Search {
 
     private void expandLevel(WorkerPool pool) {
         for (SliceThread thread : threads) {
-            thread.outbox = thread.work.expand(thread.slice, coordinator.depth(), thread.sent);
+            thread.outbox = thread.worker.expand(thread.slice, coordinator.depth(), thread.sent);
         }
         pool.run(this::expand);
         if (violated) {
-            // Some threads may have stopped at a limit before the violation was found. Let them finish, because the
-            // shortest trace is chosen among the violations of the whole level.
+            // Some threads may have stopped early, at an interrupt or the memory limit, before another thread found the
+            // violation. Let them finish, because the reported trace is chosen among all violations of the level.
             pool.run(this::expand);
         }
     }
 
-    /** Expands the slice of one thread. Once a violation is found, the limits no longer stop it. */
+    /** Expands one slice. Stops early at an interrupt or the memory limit, unless a violation was found. */
     private void expand(int number) {
         SliceThread thread = threads.get(number);
-        while ((violated || isWithinLimits()) && thread.outbox.hasNext()) {
+        while ((violated || !checkForStop()) && thread.outbox.hasNext()) {
             send(thread.outbox.next());
-            if (thread.work.foundViolation()) {
+            if (thread.worker.foundViolation()) {
                 violated = true;
             }
             // Only thread 0 reports progress.
@@ -118,14 +129,14 @@ public final class Search {
         return System.nanoTime() - lastReport > REPORT_INTERVAL_NANOS;
     }
 
-    /** Checks for an interrupt and for the memory limit, and records either in {@link #stopReason}. */
-    private boolean isWithinLimits() {
+    /** Checks for an interrupt and for the memory limit. Returns whether there is now a {@link #stopReason}. */
+    private boolean checkForStop() {
         if (options.stop().shouldStop()) {
             stopReason = "interrupted";
         } else if (bytes.get() > options.memory()) {
             stopReason = outOfMemory();
         }
-        return stopReason == null;
+        return stopReason != null;
     }
 
     private static String outOfMemory() {
@@ -152,20 +163,24 @@ public final class Search {
                 threads.stream().map(thread -> thread.slice.summary()).toList());
     }
 
-    /** Looks up the parent link of a state, for the trace. */
-    private ParentLookup.ParentLink origin(int level, long position) {
+    /** Looks up the parent link of the state that has this {@link StatePosition} in this level. */
+    private ParentLookup.ParentLink parentLinkOf(int level, long position) {
         SliceThread owner = threads.get(Slice.ownerOfPosition(position, threads.size(), PARTITIONS));
         return Slice.findParentLink(owner.linksByLevel.get(level), position, threads.size(), PARTITIONS);
     }
 
     /** The state of one thread. The other threads only add to its inbox. */
     private static final class SliceThread {
-        private final SliceWorker work;
+        private final SliceWorker worker;
+
+        /** A cache of the states that this thread has sent, which saves sending them again. */
         private final SentKeys sent;
+
+        /** The received messages. They must be read in the order of their addresses, whenever they have arrived. */
         private final Queue<ShuffleMessage> inbox =
                 new PriorityBlockingQueue<>(PARTITIONS, Comparator.comparingLong(ShuffleMessage::address));
 
-        /** The parent links of every level so far, since a slice holds only the links of its frontier. */
+        /** The encoded parent links, by level and partition. A slice itself keeps only those of its frontier. */
         private final List<byte[][]> linksByLevel = new ArrayList<>();
 
         /** The messages still to be sent. Advancing this iterator does the expansion. */
@@ -176,10 +191,10 @@ public final class Search {
         /** The memory taken by the links of the levels before the current slice. */
         private long olderLinkBytes;
 
-        SliceThread(SliceWorker work, int number) {
-            this.work = work;
-            this.sent = work.newSentKeys(number);
-            this.slice = work.emptySlice(number);
+        SliceThread(SliceWorker worker, int number) {
+            this.worker = worker;
+            this.sent = worker.newSentKeys(number);
+            this.slice = worker.emptySlice(number);
         }
 
         /** Builds the next slice from the messages in the inbox. */
@@ -187,10 +202,10 @@ public final class Search {
             for (byte[] links : slice.links()) {
                 olderLinkBytes += links.length;
             }
-            // Removing each message frees it while the next frontier grows.
+            // The iterator removes each message from the inbox, so that its memory is freed as soon as it is read.
             Iterator<ShuffleMessage> drainInbox =
                     Stream.generate(inbox::remove).limit(inbox.size()).iterator();
-            slice = work.accept(slice, drainInbox);
+            slice = worker.accept(slice, drainInbox);
             linksByLevel.add(slice.links());
         }
     }

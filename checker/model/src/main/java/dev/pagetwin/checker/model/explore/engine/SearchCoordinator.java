@@ -4,12 +4,14 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The coordinator of a search, on threads and on Spark alike. After each level it adds up the summaries of all
- * {@link Slice}s, and decides whether the search goes on. At the end it builds the result, with a trace if a property
- * is violated.
+ * Keeps the totals of a breadth-first search, and decides when the search ends. The states are divided among workers,
+ * which are threads or Apache Spark tasks. After each level, this class adds up a summary from each worker's
+ * {@link Slice}, its share of the states. At the end it builds the result. If a property is violated, the result has a
+ * trace: the steps that lead to the violation.
  *
- * <p>A violation of safety, by a state or by a transition, ends the search after its level. A <em>stall</em>, a state
- * that violates a progress property, does not end the search. A stall is reported only if no safety violation is found.
+ * <p>A <em>bad state</em> or <em>bad step</em> violates a safety property, and ends the search after the current level.
+ * A <em>stall</em> is a state that cannot make progress, as in a deadlock. It does not end the search, and is reported
+ * only if no bad state or step is found.
  */
 public final class SearchCoordinator {
     private final Model model;
@@ -22,17 +24,19 @@ public final class SearchCoordinator {
     private final FirstViolations violations = new FirstViolations();
     private final long startNanos = System.nanoTime();
 
-    /** Whether the last level has found new states, and no violation. */
+    /** Whether the last level has found new states, and no bad state or step. */
     private boolean hasFrontier;
 
-    /** The level whose results were taken last; -1 for the initial states. */
+    /** The level that the workers have expanded last; -1 if they have only received the initial states. */
     private int expandedLevel;
 
+    /** The number of states that wait to be expanded. */
     private long frontier;
 
-    /** The level of the first state that stalls, or -1. */
+    /** The level of the first stall, or -1 if none was found. */
     private int stallLevel = -1;
 
+    /** The {@link StatePosition} of the first stall within its level. */
     private long stallPosition;
 
     /** Creates the coordinator for a new search. */
@@ -48,28 +52,34 @@ public final class SearchCoordinator {
         return totals.depth();
     }
 
-    /** The number of states in that level. */
+    /** The number of states in the level that is expanded next. */
     public long frontier() {
         return frontier;
     }
 
-    /** Whether unexpanded states remain within the limit, and no violation was found. */
+    /** Whether the search goes on: states remain, no bad state or step was found, and there are not too many states. */
     public boolean hasMore() {
         return hasFrontier && totals.distinctStates() <= model.maxStates();
     }
 
-    /** Aggregates the summaries of all slices. Call once for the initial states, then after each level. */
+    /**
+     * Adds up the summaries of all slices. Call it once for the initial states, and then after each level.
+     *
+     * <p>A summary has three parts. The header holds the number of new states and the memory in use. Next comes, for
+     * each action (operation of the model), the number of new states that it has reached. The rest is a
+     * {@link SliceReport}, with further statistics and the violations.
+     */
     public void addLevel(List<long[]> summaries) {
         expandedLevel = totals.depth();
-        int actions = model.actions().size();
+        int reportOffset = Slice.SUMMARY_HEADER_WORDS + model.actions().size();
         for (long[] summary : summaries) {
-            SliceReport.decodeAndAdd(summary, Slice.SUMMARY_HEADER_WORDS + actions, tally, violations);
+            SliceReport.decodeAndAdd(summary, reportOffset, tally, violations);
         }
         if (stallLevel < 0 && violations.hasStalledState()) {
             stallLevel = expandedLevel;
             stallPosition = violations.stalledStatePosition();
         }
-        // A slice stops at a violating state, so the counts of this level are incomplete and are left out.
+        // A worker stops at a bad state. The counts of this level are then incomplete, so leave them out.
         if (violations.hasBadState()) {
             hasFrontier = false;
             return;
@@ -120,27 +130,24 @@ public final class SearchCoordinator {
     }
 
     /** The search result. Call once {@link #hasMore} is false. */
-    public SearchResult outcome(ParentLookup origins) {
+    public SearchResult outcome(ParentLookup parents) {
         if (violations.hasBadStateOrStep()) {
-            return violated(new TraceRebuilder(model, origins).violation(violations, expandedLevel));
+            return violated(new TraceRebuilder(model, parents).violation(violations, expandedLevel));
         }
         // If states remain, the search has stopped at its limit on the number of states.
         if (hasFrontier) {
             String reason = String.format(Locale.ROOT, "more than %,d states", model.maxStates());
-            return firstStallOrElse(incomplete(reason), origins);
+            return firstStallOrElse(incomplete(reason), parents);
         }
-        return firstStallOrElse(exhausted(), origins);
+        return firstStallOrElse(exhausted(), parents);
     }
 
-    /**
-     * If a finished level contains a stall, returns the first stall as a violation. Otherwise returns the given result.
-     * A stall counts even if the search is incomplete.
-     */
-    SearchResult firstStallOrElse(SearchResult otherwise, ParentLookup origins) {
+    /** Returns the first stall as a violation, if a finished level contains one. If not, returns {@code otherwise}. */
+    SearchResult firstStallOrElse(SearchResult otherwise, ParentLookup parents) {
         if (stallLevel < 0) {
             return otherwise;
         }
-        return violated(new TraceRebuilder(model, origins).stall(stallLevel, stallPosition));
+        return violated(new TraceRebuilder(model, parents).stall(stallLevel, stallPosition));
     }
 
     private SearchResult exhausted() {

@@ -6,16 +6,19 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of an exhaustive search. Counts cover fully expanded levels only.
+ * The result of a breadth-first search of all states of a model. The counts include only the levels of the search that
+ * were finished. A <em>transition</em> is a step from a state to a successor, and its <em>action</em> is the operation
+ * that it runs.
  *
- * @param distinct states reached, including the last level
- * @param transitions successors of the expanded states
+ * @param distinct the number of distinct states found, including the successors of the last finished level
+ * @param transitions the number of transitions taken
  * @param levels the number of new states at each depth
- * @param actions coverage per action
- * @param counters the values of {@link Model#counters()}
+ * @param actions how often each action was used
+ * @param counters the model's own statistics, in the order of their names in {@link Model#counters()}
  * @param violation the first violation, or null
  * @param reason why the search is incomplete, or null
- * @param collisionOdds the probability that a hash collision hid a state; 0 for exact keys
+ * @param collisionOdds the probability that the search missed a state because its hash equals that of another state; 0
+ *     if the search compares states exactly
  */
 public record SearchResult(
         Status status,
@@ -60,7 +63,7 @@ public record SearchResult(
         EXHAUSTED,
         /** A property is violated; the trace is a shortest one. */
         VIOLATED,
-        /** The search ran out of memory, or was cancelled. */
+        /** The search ran out of memory, reached its limit on the number of states, or was cancelled. */
         INCOMPLETE
     }
 
@@ -68,17 +71,17 @@ public record SearchResult(
      * A property violation.
      *
      * @param property the name of the property
-     * @param trace a shortest trace that violates it
-     * @param ofProgress whether the trace ends in a state that {@link Sink#stateStalls}
+     * @param trace a shortest sequence of steps that violates the property
+     * @param ofProgress whether the trace ends in a state that cannot make progress, as in a deadlock
      */
     public record Violation(String property, ShortestTrace trace, boolean ofProgress) {}
 
     /**
-     * Coverage of one action.
+     * How often one action was used.
      *
-     * @param enabled states in which it was enabled
-     * @param taken transitions that used it
-     * @param fresh states first reached through it
+     * @param enabled the number of states in which the action could run
+     * @param taken the number of transitions that ran the action
+     * @param fresh the number of states that were first reached by the action
      */
     public record Coverage(String action, long enabled, long taken, long fresh) {}
 }

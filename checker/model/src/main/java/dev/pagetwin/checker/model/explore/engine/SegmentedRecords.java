@@ -8,19 +8,27 @@ import java.util.List;
  * An append-only list of records, each a few longs, such as encoded states. The records are packed into segments of
  * limited size, so that the list grows without copying all of it. No record spans two segments.
  *
- * <p>Records have either one fixed length, or each starts with a word that gives the length of the rest.
+ * <p>Either all records have the same length, or each record starts with a word that says how many more words it has.
  */
 final class SegmentedRecords {
     private static final int MIN_SEGMENT_WORDS = 16;
-    private static final long[] NONE = {};
+    private static final long[] NO_WORDS = {};
 
+    /** The length of a record in longs, or {@link Model#VARIABLE} if each record starts with its length. */
     private final int recordWords;
+
+    /** The length in longs up to which a segment may grow. */
     private final int segmentWords;
+
     private final List<Segment> segments = new ArrayList<>();
+
+    /** The segment that is being filled. In an empty list it is a placeholder that is not in {@link #segments}. */
     private Segment last;
+
+    /** The number of records in all segments. */
     private long records;
 
-    /** Consecutive records in one array. A segment of the frontier becomes a chunk, the unit of expansion. */
+    /** Consecutive records in one array. */
     static final class Segment {
         private final long firstRecordIndex;
         private long[] words;
@@ -52,18 +60,17 @@ final class SegmentedRecords {
         }
     }
 
-    /** @param recordWords the record length, or {@link Model#VARIABLE} for length-prefixed records */
     SegmentedRecords(int recordWords, int segmentWords) {
         this.recordWords = recordWords;
         this.segmentWords = segmentWords;
-        this.last = new Segment(0, NONE);
+        this.last = new Segment(/* first= */ 0, NO_WORDS);
     }
 
     List<Segment> segments() {
         return segments;
     }
 
-    /** Appends the record at offset {@code from}, which must be length-prefixed if lengths vary. */
+    /** Appends a copy of the record that starts at {@code words[from]}. */
     void addFrom(long[] words, int from) {
         int length = recordWords == Model.VARIABLE ? (int) words[from] + 1 : recordWords;
         Segment segment = last;
@@ -81,10 +88,11 @@ final class SegmentedRecords {
         return recordWords == Model.VARIABLE ? at + (int) words[at] + 1 : at + recordWords;
     }
 
-    /** Returns a segment with room for so many more words: the last one enlarged or, if that is full, a new one. */
+    /** Makes room for {@code length} more words, by enlarging the last segment or adding one. Returns that segment. */
     private Segment makeRoom(int length) {
         int neededWords = last.used + length;
-        if (last.words.length == 0 || neededWords > segmentWords) {
+        boolean isPlaceholder = last.words.length == 0;
+        if (isPlaceholder || neededWords > segmentWords) {
             last = new Segment(records, new long[Math.max(length, MIN_SEGMENT_WORDS)]);
             segments.add(last);
         } else {

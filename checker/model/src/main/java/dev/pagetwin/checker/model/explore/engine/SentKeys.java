@@ -3,28 +3,33 @@ package dev.pagetwin.checker.model.explore.engine;
 import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
 
 /**
- * A cache of the state keys that a {@link Slice} has already sent to other slices. A successor whose key is in the
- * cache is not sent again, which saves shuffle traffic. The cache is direct-mapped, with an equal number of slots for
- * each hash partition; a new key evicts the old one in its slot.
+ * A cache of the states that one worker of a breadth-first search has already sent, so that it need not send them
+ * again. A state is identified by its <em>key</em>. The states are divided by their hash into <em>partitions</em>. Each
+ * worker owns a range of partitions, called a {@link Slice}, and sends each successor state to its owner. The cache is
+ * direct-mapped, with an equal number of slots for each partition; a new key evicts the old key in its slot.
  *
- * <p>Spark may run a task several times, and use the output of any attempt. Dropping a key still loses no state. An
- * attempt that expands level d drops a key in two cases:
+ * <p>On Apache Spark, a worker may make several <em>attempts</em> at the same level of the search, and Spark may use
+ * the output of any attempt. Even so, no state is lost by skipping a cached key. The key was cached in one of two ways:
  *
  * <ol>
- *   <li>The same attempt has sent it. The key is then earlier in the same output, and only its first arrival counts.
- *   <li>An attempt at a lower level has sent it. Successors are deterministic, so every attempt at that level has sent
- *       the key too, or dropped it for one of these two reasons. By induction, the key's owner has visited it before
- *       level d starts.
+ *   <li>The current attempt has sent the key. Then the key is already in this attempt's output.
+ *   <li>An attempt at a lower level has sent the key. All attempts at a level compute the same successors. So the
+ *       attempt whose output was used has also sent the key, or has skipped it for one of these two reasons. By
+ *       induction, the owner has received the key before the current level starts.
  * </ol>
  *
- * <p>So the cache may be reused only if all its keys were sent at lower levels, which {@link #isUsableAtLevel} checks.
- * Keys sent at the same level are unsafe, because the earlier attempt may have lost its output. Keys sent at a higher
- * level are unsafe too; they occur when Spark goes back to recompute a lost level. An empty cache is always safe. A
- * cache belongs to one search, one slice and one attempt at a time.
+ * <p>This argument fails for keys from another attempt at the same level, because Spark may have lost that attempt's
+ * output. It also fails for keys from a higher level, which occur when Spark goes back to recompute a lost level. So an
+ * attempt may reuse a cache only if {@link #isUsableAtLevel} says so. An empty cache is always safe. A cache belongs to
+ * one search and one slice, and only one attempt may use it at a time.
  */
 public final class SentKeys {
     private static final int MIN_SLOT_BITS = 4;
+
+    /** The limit on the size of one cache, in longs. */
     private static final int MAX_WORDS = 1 << 28;
+
+    /** All caches together may take the heap size divided by this. */
     private static final int HEAP_DIVISOR = 8;
 
     private final int slice;
@@ -41,6 +46,7 @@ public final class SentKeys {
     /** The cached keys, partition after partition. A slot of zeros is empty. */
     private long[] slots;
 
+    /** The number of keys that have been sent so far. It decides when the cache grows. */
     private long keysSent;
 
     /** The highest level at which a cached key was sent, or -1. */
@@ -74,7 +80,7 @@ public final class SentKeys {
         return highestLevel < level;
     }
 
-    /** Starts caching the keys that the slice sends at this level. */
+    /** Starts caching the keys that the slice with this number sends at this level. */
     void beginLevel(int number, int level) {
         if (number != slice || !isUsableAtLevel(level)) {
             throw new IllegalStateException("sent by slice " + slice + " at level " + highestLevel + ", used by slice "
@@ -83,8 +89,10 @@ public final class SentKeys {
         highestLevel = level;
     }
 
-    /** Removes the successors already sent, preserving order. */
+    /** Removes the successors that were already sent, and caches the keys of the others. These keep their order. */
     void removeAlreadySentFrom(SuccessorBatch successors) {
+        // The successors are sorted by partition. This array holds the index at which each partition starts, and then
+        // the total count. It is updated in place as the kept successors move down.
         int[] starts = successors.partitionStarts();
         int from = 0;
         int keptCount = 0;
@@ -99,8 +107,9 @@ public final class SentKeys {
     }
 
     /**
-     * Compacts the successors in [from, end). Each successor whose key is not cached is moved down, starting at index
-     * {@code to}, and its key is cached. Returns the index after the last moved successor.
+     * Filters the successors of one partition, at the indexes [from, end). A successor is kept if its key is not in the
+     * cache, and the key is then added. The kept successors move down to the indexes from {@code to} on. Returns the
+     * index after the last kept successor.
      */
     private int keepUnsent(SuccessorBatch successors, int partition, int from, int end, int to) {
         int next = keyWords == 1
@@ -119,8 +128,9 @@ public final class SentKeys {
         for (int i = from; i < end; i++) {
             long key = keys[i];
             int slot = firstSlot | ((int) KeyHash.of(key) & mask);
-            // Zero marks an empty slot, so a zero key is never dropped.
-            if (table[slot] != key || key == 0) {
+            // Zero marks an empty slot, so a key of zero never counts as cached.
+            boolean isCached = table[slot] == key && key != 0;
+            if (!isCached) {
                 table[slot] = key;
                 move(successors, i, next++);
             }
@@ -138,8 +148,9 @@ public final class SentKeys {
             long hi = keys[2 * i];
             long lo = keys[2 * i + 1];
             int slot = 2 * (firstSlot | ((int) KeyHash.of(hi, lo) & mask));
-            // As above, a zero key is never dropped.
-            if (table[slot] != hi || table[slot + 1] != lo || (hi | lo) == 0) {
+            // Zeros mark an empty slot, so a key of zeros never counts as cached.
+            boolean isCached = table[slot] == hi && table[slot + 1] == lo && (hi | lo) != 0;
+            if (!isCached) {
                 table[slot] = hi;
                 table[slot + 1] = lo;
                 move(successors, i, next++);
@@ -148,7 +159,10 @@ public final class SentKeys {
         return next;
     }
 
-    /** Moves a successor to another index. Its payload stays in place. */
+    /**
+     * Moves a successor to another index of the batch's parallel arrays. They hold its key, its origin (how it was
+     * reached), and the offset of its payload (its full encoding). The payload itself stays in place.
+     */
     private void move(SuccessorBatch successors, int from, int to) {
         System.arraycopy(successors.keys(), from * keyWords, successors.keys(), to * keyWords, keyWords);
         successors.origins()[to] = successors.origins()[from];
@@ -157,7 +171,7 @@ public final class SentKeys {
         }
     }
 
-    /** Grows the cache, up to its limit, once the number of keys sent reaches its capacity. */
+    /** Doubles the cache until it has more slots than keys were sent, or has reached its size limit. */
     private void grow() {
         while (keysSent >= ((long) partitions << slotBits) && slotBits < maxSlotBits) {
             long[] old = slots;
@@ -166,8 +180,8 @@ public final class SentKeys {
             for (int i = 0; i < old.length / keyWords; i++) {
                 // The slot is given by the low slotBits bits of the hash.
                 int slotInPartition = (int) KeyHash.ofKeyAt(old, i * keyWords, keyWords) & ((1 << slotBits) - 1);
-                // Skip empty slots, whose zero key hashes to 0. A real key that hashes to slot 0 is lost too, which
-                // only means that it may be sent again.
+                // An empty slot holds the key 0, whose hash is 0. So skipping slot 0 skips all empty slots. It also
+                // drops a real key that belongs in slot 0, which only means that this key may be sent again.
                 if (slotInPartition != 0) {
                     int partition = i >>> oldBits;
                     int slot = (partition << slotBits) | slotInPartition;

@@ -8,17 +8,25 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * One shard of a search: all that is known, between two levels, about the states in a range of hash partitions. One
- * thread or Spark task owns a slice.
+ * One worker's share of a breadth-first search, as it stands between two levels. The states are divided by their hash
+ * into <em>partitions</em>, and a slice covers a range of partitions. Its worker is a thread or an Apache Spark task.
  *
- * <p>A slice holds the keys of all its visited states, its part of the frontier (the states to expand next), the links
- * from the frontier's states to their parents, and statistics. {@link SliceWorker} fills it, and it does not change
- * afterwards. It depends only on the previous slice and the messages received, so Spark can recompute a lost one.
+ * <p>A slice holds:
+ *
+ * <ul>
+ *   <li>a <em>key</em> of one or two longs for each visited state, which identifies that state;
+ *   <li>the <em>frontier</em>: the states whose successors are computed next;
+ *   <li>a <em>link</em> from each state of the frontier to its parent, the state from which it was reached;
+ *   <li>statistics.
+ * </ul>
+ *
+ * <p>{@link SliceWorker} builds a new slice for each level, and never changes it afterwards. The new slice depends only
+ * on the previous slice and on the states that the worker has received, so Spark can recompute a lost slice.
  */
 public final class Slice implements Serializable {
     private static final long serialVersionUID = 1;
 
-    /** Length of the summary header: frontier size and bytes used. */
+    /** The length of the header of a {@link #summary}, which holds the two values below. */
     static final int SUMMARY_HEADER_WORDS = 2;
 
     /** The index in a summary of the number of frontier states. */
@@ -30,10 +38,10 @@ public final class Slice implements Serializable {
     int number;
     int firstPartition;
 
-    /** For each partition, the keys of the visited states, as a few sorted arrays; see {@link SortedRuns}. */
+    /** For each partition, the keys of the visited states, as a few sorted arrays (runs); see {@link SortedRuns}. */
     long[][][] visitedRuns = {};
 
-    /** For each of the {@link #chunks}, the {@link StatePosition} of its first state. */
+    /** For each of the {@link #chunks}, the {@link StatePosition} of its first state: its partition and its index. */
     long[] chunkPositions = {};
 
     /** For each of the {@link #chunks}, the number of its states. */
@@ -45,10 +53,10 @@ public final class Slice implements Serializable {
     /** For each partition, the encoded {@link ParentLinks} from its frontier states to their parents. */
     byte[][] links = {};
 
-    /** For each action, the number of frontier states that were first reached through it. */
+    /** For each action (operation of the model), the number of frontier states that were first reached through it. */
     long[] newStatesByAction = {};
 
-    /** The {@link SliceReport} from expanding the previous slice; empty if there was none. */
+    /** The statistics and violations of the previous level, as a {@link SliceReport}; empty at the first level. */
     long[] report = {};
 
     /** The serializer needs a constructor without arguments. */
@@ -75,8 +83,8 @@ public final class Slice implements Serializable {
         for (long[] chunk : chunks) {
             bytes += (long) Long.BYTES * chunk.length;
         }
-        for (byte[] linkChunk : links) {
-            bytes += linkChunk.length;
+        for (byte[] partitionLinks : links) {
+            bytes += partitionLinks.length;
         }
         return bytes;
     }
@@ -153,9 +161,10 @@ public final class Slice implements Serializable {
 
     /**
      * The slice that owns a partition, if {@code partitions} partitions are spread evenly over {@code slices} slices.
-     * The inverse of {@link #firstPartitionOf}.
+     * For example, with 64 partitions and 3 slices, the slices start at partitions 0, 21 and 42.
      */
     static int ownerOfPartition(int partition, int slices, int partitions) {
+        // This is the last slice whose firstPartitionOf() is at most this partition.
         return (int) (((long) partition * slices + slices - 1) / partitions);
     }
 
@@ -164,18 +173,19 @@ public final class Slice implements Serializable {
         return (int) ((long) slice * partitions / slices);
     }
 
-    /** The slice that holds the parent link of the state at {@code position}. */
+    /** The slice that owns the state with this {@link StatePosition}, and so holds the link to its parent. */
     public static int ownerOfPosition(long position, int slices, int partitions) {
         return ownerOfPartition(StatePosition.partitionOf(position), slices, partitions);
     }
 
-    /** Looks up a state's parent in the links of its slice. */
+    /** Looks up the parent of the state at {@code position}, given the {@link #links} of the slice that owns it. */
     public static ParentLookup.ParentLink findParentLink(byte[][] links, long position, int slices, int partitions) {
         int partition = StatePosition.partitionOf(position);
-        int firstOfSlice = firstPartitionOf(ownerOfPartition(partition, slices, partitions), slices, partitions);
+        int slice = ownerOfPartition(partition, slices, partitions);
+        int firstOfSlice = firstPartitionOf(slice, slices, partitions);
         ParentLinks.Reader reader =
                 ParentLinks.fromBytes(links[partition - firstOfSlice]).reader();
-        // The links are delta-encoded, so all earlier links must be read first.
+        // Each link is stored as a difference from the previous link, so read all links up to that of the state.
         for (long i = StatePosition.indexOf(position); i >= 0; i--) {
             reader.next();
         }

@@ -8,24 +8,20 @@ import java.util.List;
 import java.util.NoSuchElementException;
 
 /**
- * Does one level of a distributed breadth-first search. The states are divided by their hash into <em>partitions</em>.
- * A {@link Slice} is a range of consecutive partitions, which one thread or Spark task owns. A level has two phases:
+ * Does one worker's part of each level of a distributed breadth-first search. A worker is a thread or an Apache Spark
+ * task. The states are divided by their hash into <em>partitions</em>. Each worker owns a range of partitions, whose
+ * states are in a {@link Slice}. The slice's <em>frontier</em> is the states that the previous level has newly found. A
+ * level has two phases:
  *
  * <ol>
- *   <li>{@link #expand} computes the successors of the slice's frontier. It packs them into messages for the slices
- *       that own them.
- *   <li>{@link #accept} reads the messages that a slice has received, drops the states that were visited before, and
- *       builds the next slice. Its frontier consists of the remaining states.
+ *   <li>{@link #expand} computes the successors of the frontier. It packs them into messages for the slices that own
+ *       them.
+ *   <li>{@link #accept} reads the messages that a slice has received, and builds the slice for the next level. The
+ *       received states that were not visited before become its frontier.
  * </ol>
  *
- * <p>A state's <em>key</em> identifies it, and its <em>payload</em> is its full encoding. The <em>frontier</em> holds
- * the states first reached at the previous level, in <em>chunks</em> of consecutive states. A state's <em>position</em>
- * packs its partition and its index within that partition into one number. A message's <em>address</em> is its
- * destination slice and a sequence number.
- *
- * <p>{@link SuccessorMessage} defines the format of the messages. {@link NextSliceBuilder} does the second phase.
- *
- * <p>Both phases depend only on their arguments, so Spark may repeat them. Neither thread-safe nor reentrant.
+ * <p>The frontier is stored in arrays called <em>chunks</em>, and is expanded one chunk at a time. Both phases depend
+ * only on their arguments, so Spark may repeat them. Neither thread-safe nor reentrant.
  */
 public final class SliceWorker {
     private final Model model;
@@ -36,24 +32,28 @@ public final class SliceWorker {
 
     private final int slices;
 
-    /** The length of a key in longs: 1 or 2. */
+    /** The length in longs of a state's key, which identifies the state: 1 or 2. */
     private final int keyWords;
 
-    /** The length of a payload in longs, or {@link Model#VARIABLE}. The length is 0 if a key is the whole state. */
+    /**
+     * The length in longs of a state's payload, its full encoding. It is 0 if the key holds the whole state, and
+     * {@link Model#VARIABLE} if states differ in length.
+     */
     private final int payloadWords;
 
-    /** The broken properties that the running expansion has found. */
+    /** The violations of properties that the running expansion has found. */
     private final FirstViolations violations = new FirstViolations();
 
     /** Computes the successors of a chunk, and keeps the statistics. */
-    private final ChunkExpander expansion;
+    private final ChunkExpander chunkExpander;
 
     /** The successors of the chunk that was expanded last. */
     private final SuccessorBatch successors;
 
     /**
-     * @param partitions a power of two; affects which trace is reported if several are shortest
-     * @param slices at most {@code partitions}; does not affect the result
+     * @param partitions the number of partitions, a power of two. If several shortest paths lead to a violation, this
+     *     number affects which of them is reported
+     * @param slices the number of slices, which does not affect the result
      * @throws IllegalArgumentException if {@code slices} is not 1 to {@code partitions}
      */
     public SliceWorker(Model model, int partitions, int slices) {
@@ -66,7 +66,7 @@ public final class SliceWorker {
         this.slices = slices;
         this.keyWords = model.keys().words();
         this.payloadWords = model.payloadWords();
-        this.expansion = new ChunkExpander(model, partitionBits, violations);
+        this.chunkExpander = new ChunkExpander(model, partitionBits, violations);
         this.successors = new SuccessorBatch(keyWords, /* carriesPayload= */ payloadWords != 0);
     }
 
@@ -83,7 +83,7 @@ public final class SliceWorker {
 
     /** The messages that carry the model's initial states to their slices. */
     public List<ShuffleMessage> initialMessages() {
-        expansion.initial(successors);
+        chunkExpander.initial(successors);
         Deque<ShuffleMessage> messages = new ArrayDeque<>();
         packMessages(messages);
         return new ArrayList<>(messages);
@@ -96,14 +96,15 @@ public final class SliceWorker {
     }
 
     /**
-     * Expands the frontier of a slice. The last message is addressed to the slice itself and carries its statistics.
+     * Returns the messages that carry the successors of a slice's frontier. The last message is addressed to the slice
+     * itself, and carries its statistics and violations.
      *
      * @param sent the keys that the slice has sent at earlier levels. Nothing else may use this cache until the
      *     returned iterator is exhausted
      */
     public Iterator<ShuffleMessage> expand(Slice slice, int level, SentKeys sent) {
         violations.clear();
-        expansion.tally().clear();
+        chunkExpander.tally().clear();
         sent.beginLevel(slice.number, level);
         return new Outbox(slice, sent);
     }
@@ -133,7 +134,7 @@ public final class SliceWorker {
         @Override
         public boolean hasNext() {
             while (ready.isEmpty() && !reportQueued) {
-                // A state that breaks a property stops the expansion. A transition that breaks one is only recorded.
+                // A state that violates a property ends the expansion. A step that violates one is only recorded.
                 if (nextChunk < slice.chunks.length && !violations.hasBadState()) {
                     expandNextChunk();
                 } else {
@@ -145,7 +146,7 @@ public final class SliceWorker {
 
         private void expandNextChunk() {
             long position = slice.chunkPositions[nextChunk];
-            expansion.expand(successors, position, slice.chunkSizes[nextChunk], slice.chunks[nextChunk]);
+            chunkExpander.expand(successors, position, slice.chunkSizes[nextChunk], slice.chunks[nextChunk]);
             nextChunk++;
             sent.removeAlreadySentFrom(successors);
             packMessages(ready);
@@ -154,7 +155,7 @@ public final class SliceWorker {
         /** Sends the statistics and violations of the expansion to this slice itself, as its last message. */
         private void queueReport() {
             long ownAddress = ShuffleMessage.address(slice.number, ShuffleMessage.REPORT_SEQUENCE_NUMBER);
-            ready.add(new ShuffleMessage(ownAddress, SliceReport.encode(expansion.tally(), violations)));
+            ready.add(new ShuffleMessage(ownAddress, SliceReport.encode(chunkExpander.tally(), violations)));
             reportQueued = true;
         }
 
@@ -176,7 +177,8 @@ public final class SliceWorker {
             int end = successors.startOfPartition(firstPartitionOf(slice + 1));
             if (from < end) {
                 long[] words = SuccessorMessage.encode(successors, from, end, keyWords, payloadWords);
-                // The sequence number is the position of the first state of the expanded chunk.
+                // A message's address is its destination and a sequence number. The position of the expanded chunk in
+                // the frontier serves as that number, so that the receiver can read the messages in a fixed order.
                 long sequenceNumber = successors.chunkPosition();
                 long address = ShuffleMessage.address(slice, sequenceNumber);
                 ready.add(new ShuffleMessage(address, words));
@@ -184,7 +186,7 @@ public final class SliceWorker {
         }
     }
 
-    /** Builds the next slice from the previous one and its messages, which must be in address order. */
+    /** Builds the next slice from the previous slice and the messages sent to it, sorted by their addresses. */
     public Slice accept(Slice before, Iterator<ShuffleMessage> messages) {
         return new NextSliceBuilder(model, partitionBits, before).build(messages);
     }
