@@ -5,7 +5,6 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Builds the {@link Slice} of the next search level from the previous slice and the messages sent to it. A slice is one
  * Builds one worker's {@link Slice} for the next level of a breadth-first search. The states are divided by their hash
  * into <em>partitions</em>, and a slice holds the states of several partitions. The inputs are the worker's previous
  * slice, and the messages in which all workers have sent it successor states. A builder is used once:
