@@ -16,21 +16,23 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The facts about a counterexample (<em>cex</em> for short, a stored failing run) that both its text report and its
- * HTML page show: the fields that differ, the broken properties, and the machine.
+ * Supplies the pieces that the text report and the HTML page of a counterexample have in common: the fields that
+ * differ, the broken properties, and a description of the machine. A counterexample ({@code cex}) is a stored failing
+ * run, and its {@link Divergence} describes the failure.
  *
  * <p>A <em>property</em> is an invariant of states, or a <em>hardware rule</em> about the PTE writes and TLB flushes of
- * a step. A <em>monitor</em> is the code that checks a hardware rule. A {@link Divergence} describes the failure.
+ * a step. {@link Monitors} has the code that checks the hardware rules.
  */
 public final class CexFacts {
     private CexFacts() {}
 
     /**
-     * The differences that a report lists below the steps. A wrong result is left out, because the step's own line
-     * shows it. An exception with a known source line is left out too, because the {@link FailureSentence} shows it.
+     * The differences between specification and implementation that a report lists below the steps. Two kinds are left
+     * out, because the report shows them elsewhere. A wrong result is in the step's own line. An exception with a known
+     * source line is in the report's first sentence.
      */
     public static List<Difference> differencesToList(Divergence divergence) {
-        // If the step has thrown, the exception is the first difference. CrashPlace gives its line, or null.
+        // If the step has thrown, the exception is the first difference. The throw site is null if it is not known.
         boolean startsWithException = CrashPlace.describeThrowSite(divergence) != null;
         return divergence.differences().stream()
                 .skip(startsWithException ? 1 : 0)
@@ -38,10 +40,7 @@ public final class CexFacts {
                 .toList();
     }
 
-    /**
-     * Maps the name of each broken built-in property (an invariant or a hardware monitor) to the sentence that states
-     * it.
-     */
+    /** Maps the name of each broken property to the sentence that states it. A design's own properties are left out. */
     public static Map<String, String> statementsOfBrokenProperties(Counterexample cex) {
         Map<String, String> sentences = new LinkedHashMap<>();
         Invariants.ALL.forEach(invariant -> sentences.put(invariant.name(), invariant.sentence()));
@@ -52,11 +51,11 @@ public final class CexFacts {
 
     /** Maps the name of each broken hardware rule to an explanation: what can go wrong, and where the rule is from. */
     public static Map<String, List<String>> explanationsOfBrokenRules(Counterexample cex) {
-        Map<String, List<String>> rationales = new LinkedHashMap<>();
-        cex.divergence().broken().forEach(name -> rationales.put(name, HardwareRules.explain(name)));
+        Map<String, List<String>> explanations = new LinkedHashMap<>();
+        cex.divergence().broken().forEach(name -> explanations.put(name, HardwareRules.explain(name)));
         // A property that is not a hardware rule has no explanation.
-        rationales.values().removeIf(List::isEmpty);
-        return rationales;
+        explanations.values().removeIf(List::isEmpty);
+        return explanations;
     }
 
     /**
@@ -68,6 +67,7 @@ public final class CexFacts {
         Map<String, String> fields = new LinkedHashMap<>();
         fields.put("design", cex.design() + (bug == null ? "" : ", with the bug " + bug));
         fields.putAll(machineFields(cex.preset(), cex.bounds()));
+        // The "promises" are the rules that every design must keep. "Progress" means no deadlock and no leak.
         fields.put(
                 "compared",
                 switch (cex.compare()) {

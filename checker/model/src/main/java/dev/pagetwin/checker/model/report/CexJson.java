@@ -10,8 +10,19 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A counterexample as JSON. The components of this record and of the nested ones are the keys. They follow the fields
- * of a {@code .cex} file; see {@link Counterexample}.
+ * A counterexample (a stored failing run) as JSON. The components of this record and of its nested records become the
+ * JSON keys. They mirror the fields of a {@code .cex} file; see {@link Counterexample}.
+ *
+ * @param design the implementation that has failed
+ * @param bug the id of the bug that was deliberately planted in that implementation, or null
+ * @param preset the name of the machine's configuration
+ * @param compare how strictly the implementation was compared with the specification
+ * @param verdict the kind of failure, such as {@code diverges}
+ * @param minimal the number of steps, and what is known about shorter failing runs
+ * @param source the search that found the failure
+ * @param divergence the failure at the last step
+ * @param harm the effect that a program would see, or null if none is known
+ * @param why the root cause in one sentence, or empty
  */
 public record CexJson(
         String id,
@@ -47,7 +58,14 @@ public record CexJson(
                 cex.why());
     }
 
-    /** The user-visible effect, the number of the step after which it shows, and the further steps that lead there. */
+    /**
+     * The effect of the failure that a program would see, such as a lost tag.
+     *
+     * @param step the number of the step after which the effect shows
+     * @param property the rule that the effect breaks
+     * @param words a description of the effect
+     * @param steps any further steps, after the failing step, that are needed to show the effect
+     */
     record HarmJson(int step, String property, String words, List<StepJson> steps) {
         static HarmJson of(Counterexample cex, Counterexample.End end) {
             return new HarmJson(
@@ -64,6 +82,7 @@ public record CexJson(
         }
     }
 
+    /** A field of the state, given by its path, with its values in the specification and in the implementation. */
     record DifferenceJson(String path, String spec, String impl) {
         static DifferenceJson of(Difference difference) {
             return new DifferenceJson(difference.path(), difference.spec(), difference.impl());

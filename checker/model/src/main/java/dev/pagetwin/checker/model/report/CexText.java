@@ -12,25 +12,21 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Formats a counterexample (<em>cex</em> for short), which is a stored failing run, for the terminal, in lines of at
- * most {@value Wrap#WIDTH} characters. The output of {@code show} has, in this order:
+ * Formats a counterexample ({@code cex}), which is a stored failing run, for the terminal. Lines have at most
+ * {@value Wrap#WIDTH} characters. The output of {@code pagetwin show} has, in this order:
  *
  * <ol>
  *   <li>one sentence that says what has failed ({@link FailureSentence}), and the counterexample's title and
  *       description;
- *   <li>the steps ({@link StepsText}), the properties that the last step breaks, and the fields that differ after that
- *       step;
- *   <li>the changes of each object, step by step ({@link ObjectTimelines});
- *   <li>why each broken hardware rule matters;
- *   <li>the design and the size of the machine.
+ *   <li>the steps ({@link StepsText}), the invariants and rules that the last step breaks, and the fields in which the
+ *       implementation then differs from the specification;
+ *   <li>the changes of each page, PTE, swap slot and so on, step by step ({@link ObjectTimelines});
+ *   <li>for each broken hardware rule (a rule about PTE writes and TLB flushes), why it matters;
+ *   <li>the name of the implementation, and the size of the machine.
  * </ol>
  *
- * <p>A <em>property</em> is an invariant of states, or a <em>hardware rule</em> about the PTE writes and TLB flushes of
- * a step, which a <em>monitor</em> checks. A {@link Divergence} describes the failure, and a {@link RecordedRun} holds
- * the states of a replay. {@code Wrap.words(prefix, text)} breaks a text into lines, and starts the first line with the
- * prefix.
- *
- * <p>{@link CexFacts} supplies the pieces that the HTML page shows too.
+ * <p>The counterexample is replayed for the report, and a {@link RecordedRun} holds the states of that replay. A
+ * {@link Divergence} describes a failure. {@link CexFacts} supplies the pieces that the HTML page shows too.
  */
 public final class CexText {
     /** A report lists this many differences, and counts the others. */
@@ -55,6 +51,7 @@ public final class CexText {
         // An untitled file has a generated title and description, which only repeat its steps.
         if (!cex.isUntitled()) {
             text.addHeading(cex.title());
+            // Wrap.words(prefix, text) breaks the text into lines, and starts the first line with the prefix.
             cex.description().forEach(line -> text.lines.addAll(Wrap.words("  ", line)));
         }
         text.lines.add("");
@@ -92,7 +89,7 @@ public final class CexText {
         addDifferences(cex.divergence());
     }
 
-    /** States the first broken property in full, and only names the others. */
+    /** States the first broken property (invariant or hardware rule) in full, and only names the others. */
     private void addBrokenProperties(Divergence divergence) {
         String step = "step " + divergence.step();
         Map<String, String> sentences = CexFacts.statementsOfBrokenProperties(cex);
@@ -123,7 +120,7 @@ public final class CexText {
 
     /**
      * Formats a difference as one line: its path in the state, the implementation's value, and the specification's
-     * value. Some entries only give context, and have no value of the specification.
+     * value. An entry that only explains another difference has no expected value.
      */
     private static String describe(Difference difference) {
         if (difference.isContext()) {
@@ -140,13 +137,15 @@ public final class CexText {
     }
 
     /**
-     * Adds a warning unless the replay has failed at the same step and in the same way as the file says. {@code found}
-     * is the replay's failure, or null if the replay has passed.
+     * Adds a warning if the replay has not reproduced the failure that the counterexample records.
+     *
+     * @param replayed the replay's failure, or null if the replay has passed
      */
-    private void addReplayWarning(@Nullable Divergence found) {
-        Divergence divergence = cex.divergence();
-        if (found == null || !failsAlike(found, divergence)) {
-            String outcome = found == null ? "the implementation matches the specification" : "it " + found.summary();
+    private void addReplayWarning(@Nullable Divergence replayed) {
+        Divergence recorded = cex.divergence();
+        if (replayed == null || !failsAlike(replayed, recorded)) {
+            String outcome =
+                    replayed == null ? "the implementation matches the specification" : "it " + replayed.summary();
             addInErrorColour("On replay, " + outcome + ".");
         }
     }
@@ -160,7 +159,7 @@ public final class CexText {
         Wrap.words("", text).forEach(line -> lines.add(colours.strong(line)));
     }
 
-    /** Whether two failures are at the same step, and of the same class. */
+    /** Whether two failures are at the same step, and of the same kind, such as a crash. */
     private static boolean failsAlike(Divergence replayed, Divergence recorded) {
         return replayed.step() == recorded.step() && replayed.failure() == recorded.failure();
     }

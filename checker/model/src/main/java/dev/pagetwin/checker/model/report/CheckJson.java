@@ -17,11 +17,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The output of {@code check --json}: a {@link CheckReport}, rearranged for JSON. The components of this record and of
  * its nested records become the JSON keys.
  *
- * @param because the last line of the text report
- * @param limit the budget, in words
- * @param inventory what each part of the check has covered
- * @param blocks how often a contpte block has changed in each way
- * @param races for each activity in progress, how often each operation ran meanwhile
+ * @param because the last line of the text report, with the reason for the verdict
+ * @param design the name of the implementation that was checked
+ * @param limit how long the check was allowed to run, in words
+ * @param inventory a line for each part of the check, which says what that part has covered
+ * @param properties the invariants and other rules that were checked
+ * @param blocks for each kind of change to a contpte block, such as folding, how often it occurred
+ * @param races for each activity that spans several steps, such as writeback, how often each operation ran during it
+ * @param counterexamples the results of replaying the stored failing runs, with which a check begins
+ * @param neverReached the operations and properties that the check should have reached and did not
  * @param divergence the failure, or null if there is none
  * @param timing the measured times, which are the only part that varies between two runs with the same seed
  */
@@ -48,7 +52,7 @@ public record CheckJson(
     public static CheckJson of(CheckReport report) {
         Map<String, Long> blocks = new LinkedHashMap<>();
         report.coverage().blocks().forEach((change, times) -> blocks.put(change.text(), times));
-        CheckReport.Failure diverged = report.failure();
+        CheckReport.Failure failure = report.failure();
         return new CheckJson(
                 "check",
                 report.verdict().name().toLowerCase(Locale.ROOT),
@@ -71,12 +75,13 @@ public record CheckJson(
                 races(report.coverage().races()),
                 ReplayedJson.of(report.replayed()),
                 report.neverReached(),
-                diverged == null ? null : new DivergedJson(CexJson.of(diverged.counterexample()), diverged.file()),
+                failure == null ? null : new DivergedJson(CexJson.of(failure.counterexample()), failure.file()),
                 Timing.of(report));
     }
 
     private static Map<String, Map<String, Long>> races(RaceCoverage races) {
         Map<String, Map<String, Long>> rows = new LinkedHashMap<>();
+        // InFlight.ALL lists the activities, and Ops.KINDS the operations. The counts use the indexes of these lists.
         for (int activity = 0; activity < InFlight.ALL.size(); activity++) {
             Map<String, Long> row = new LinkedHashMap<>();
             for (int operation = 0; operation < Ops.KINDS.size(); operation++) {
@@ -87,13 +92,20 @@ public record CheckJson(
         return rows;
     }
 
+    /** The random tests in one preset, which is a machine size with a set of enabled operations. */
     record PresetJson(String name, long steps, long runs) {
         static PresetJson of(PresetRow row) {
             return new PresetJson(row.preset(), row.steps(), row.runs());
         }
     }
 
-    /** How often an operation has succeeded, has returned an error, and was rejected for each reason. */
+    /**
+     * How often an operation had each outcome.
+     *
+     * @param taken how often it succeeded
+     * @param failed how often it returned an error
+     * @param rejected for each reason, how often the specification did not allow the operation
+     */
     record OperationJson(String name, long taken, long failed, Map<String, Long> rejected) {
         static OperationJson of(OpKind kind, Coverage.Counts counts) {
             Map<String, Long> rejected = new LinkedHashMap<>();
@@ -102,14 +114,23 @@ public record CheckJson(
         }
     }
 
+    /** How often a property's precondition held. Only then was the property tested. */
     record PropertyJson(String name, long preconditionMet) {}
 
+    /** The failure: the keys of its counterexample, and the name of the file that holds the counterexample. */
     record DivergedJson(
             @Json.Inline CexJson counterexample, @Nullable String file) {}
 
     record PresetTiming(double seconds, long stepsPerSecond) {}
 
-    /** See {@link ReplaySummary}. */
+    /**
+     * The results of replaying the stored counterexample files.
+     *
+     * @param held the number of files that gave the expected result
+     * @param findings a line for each of the other files
+     * @param bugsCaught for each deliberately planted bug, whether a file has reproduced it
+     * @param skippedFiles the number of skipped files for each reason; absent unless the user has chosen the design
+     */
     record ReplayedJson(
             int files,
             int held,

@@ -25,30 +25,26 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The outcome of {@code pagetwin check}, which replays the counterexamples that are shipped with the checker, and then
- * runs random tests. This record derives the verdict and, with {@link UnreachedCoverage}, lists what was not
- * covered. {@link CheckText} and {@link CheckJson} format it.
+ * The outcome of {@code pagetwin check}. That command replays the counterexamples that are shipped with the checker,
+ * and then runs random tests. This record derives the verdict. {@link CheckText} and {@link CheckJson} format it.
  *
- * <p>A <em>preset</em> is a machine size with a set of enabled operations. A <em>core</em> is a cut-down specification
- * of one subsystem, small enough to be searched exhaustively. A <em>property</em> is an invariant of states, or a
- * <em>monitor</em>, which is a rule for the hardware events of a step. A property is only tested where its precondition
- * holds, so the report also counts how often each precondition held.
+ * <p>A check tests either the reference implementation, or a <em>design</em>: another implementation, which the user
+ * has chosen. A chosen design must pass the steps of every counterexample. A check of the reference uses the
+ * counterexamples to test the checker instead. It plants the bug of each counterexample, and expects a failure.
  *
- * <p>A check tests either a <em>design</em> that the user has chosen, or the reference implementation. A chosen design
- * must pass the steps of every counterexample. In a check of the reference, each counterexample instead runs on its own
- * seeded (deliberately planted) bug, and must fail. A <em>gap</em> is something that the check should have covered and
- * did not.
+ * <p>A check without a failure passes only if it has no <em>gaps</em>: things that it should have covered and did not.
+ * One example is a <em>property</em> (an invariant, or a rule about PTE writes and TLB flushes) whose precondition
+ * never held, so that it was never tested.
  *
  * @param design the name of the implementation that was checked
- * @param budgetText the budget, in words
+ * @param budgetText how long the check was allowed to run, in words
  * @param replayed the results of the replayed counterexamples
- * @param stressRunsText the report's line of text about the stress runs, which use machines of realistic size
- * @param exhaustedCasesText the report's line of text about the cases that were tested exhaustively
- * @param suiteText the report's line of text about the further tests of the reference implementation; null if they did
- *     not run
- * @param core the searches of the cores
- * @param presets one row for each preset, with its numbers of steps and runs
- * @param failure the failure that has ended the search, or null
+ * @param stressRunsText a line about the stress runs, which are long runs on machines of realistic size
+ * @param exhaustedCasesText a line about the cases that were tested exhaustively
+ * @param suiteText a line about the reference implementation's own test suite; null if the suite did not run
+ * @param core the exhaustive searches of the cores, which are small specifications of one subsystem each
+ * @param presets the numbers of steps and runs in each preset (a machine size with a set of enabled operations)
+ * @param failure the failure that has ended the random tests, or null
  * @param nanos the elapsed time
  * @param untested further gaps in coverage, such as changed lines of a patch that never ran
  */
@@ -71,7 +67,7 @@ public record CheckReport(
     /** The maximum number of names in a message. */
     private static final int MAX_NAMES_IN_MESSAGE = 8;
 
-    /** A failure of the random tests: its preset, its shrunk counterexample, and the file that holds the latter. */
+    /** A failure of the random tests. {@code file} holds the counterexample, which has been shrunk. */
     public record Failure(String preset, String file, Counterexample counterexample) {}
 
     /** The verdict, without regard to any baseline (the user's list of known failures). */
@@ -80,8 +76,8 @@ public record CheckReport(
     }
 
     /**
-     * The evidence that decides the verdict. A failure comes first, then a core whose search has not passed. Otherwise
-     * the gaps in coverage decide; no gaps mean a pass.
+     * The evidence that decides the verdict. This is a failure, if there is any. Otherwise it is the first search of a
+     * core that has not passed. If there is none either, it is the list of gaps, and an empty list means a pass.
      */
     private ModelEvidence overallEvidence() {
         if (hasFailed()) {
@@ -110,7 +106,7 @@ public record CheckReport(
         return presets.stream().filter(row -> row.runs() > 0 && !row.isStress()).count();
     }
 
-    /** The last line: the verdict and why. */
+    /** The last line of the report: the verdict and its reason. */
     public String verdictSentence() {
         return verdictLine().text();
     }
@@ -126,6 +122,7 @@ public record CheckReport(
     }
 
     private String passMessage() {
+        // The caveat says that the steps are only a sample, and that another seed may find more.
         return Phrases.count(coverage.steps(), "random step") + " agree " + ScopeSummary.SAMPLE_CAVEAT;
     }
 
@@ -192,7 +189,7 @@ public record CheckReport(
         return Phrases.count(count, "counterexample") + (count == 1 ? " does not reproduce" : " do not reproduce");
     }
 
-    /** The gaps that keep a check without a failure from passing. The result holds no reason if the check passes. */
+    /** The gaps in coverage, each as a reason why the check cannot pass. There may be none. */
     private Gaps coverageGaps() {
         if (interrupted) {
             return new Gaps(
@@ -218,8 +215,8 @@ public record CheckReport(
     }
 
     /**
-     * Lists what the check had to reach and did not: operations, properties, and the design's {@code @Sometimes}
-     * conditions, each of which must hold in at least one state.
+     * Lists the operations and properties that the check had to reach and did not. A design may also mark conditions
+     * with {@code @Sometimes}, to demand that they hold in at least one state. Those that never held are listed too.
      */
     public List<String> neverReached() {
         List<String> never = new ArrayList<>(unreached().requiredButMissing());
@@ -227,19 +224,19 @@ public record CheckReport(
         return never;
     }
 
-    /** The properties whose precondition was never met, in catalogue order. */
+    /** The properties whose precondition was never met, in the order of {@link #propertyNames}. */
     public List<String> propertiesNeverMet() {
         return unreached().propertiesNeverMet();
     }
 
-    /** The names of all invariants and monitors. */
+    /** The names of all properties: the invariants, and then the rules about PTE writes and TLB flushes. */
     static Stream<String> propertyNames() {
         return Stream.concat(
                 Invariants.ALL.stream().map(Invariant::name),
                 Monitors.ALL.stream().map(Monitor::name));
     }
 
-    /** How often an operation has succeeded, failed and been rejected. */
+    /** How often an operation has succeeded, has returned an error, and was not allowed by the specification. */
     Coverage.Counts operationCounts(String operation) {
         return coverage.operations().getOrDefault(operation, new Coverage.Counts());
     }
@@ -251,8 +248,8 @@ public record CheckReport(
     }
 
     /**
-     * One result for each preset that did not fail, and one for each search of a core. Unless a random run has failed,
-     * a last result judges the coverage.
+     * The check as a list of test results. There is one for each preset that did not fail, and one for each search of a
+     * core. Unless a random run has failed, a last result says whether there are gaps.
      */
     public List<TestResult> tests() {
         List<TestResult> tests = new ArrayList<>();

@@ -15,11 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Formats a {@link CheckReport} for the terminal: the few lines above the verdict, and the tables that
- * {@code --verbose} adds. A column whose heading begins with {@code >} is aligned to the right.
+ * Formats the report of {@code pagetwin check} for the terminal: the few lines above the verdict, and the tables that
+ * {@code --verbose} adds. In the tables, a column whose heading begins with {@code >} is aligned to the right.
  */
 public final class CheckText {
-    /** A longer list of operations is cut short. */
+    /** The summary names at most this many of the operations that never ran. */
     private static final int OPERATIONS_NAMED = 3;
 
     private final CheckReport report;
@@ -36,7 +36,7 @@ public final class CheckText {
             return scope;
         }
         ReplaySummary replayed = report.replayed();
-        // Without a design of the user, the check also tests itself on the seeded bugs.
+        // If the user has not chosen an implementation to test, the check also tests itself on planted bugs.
         if (!replayed.ranOnChosenDesign()) {
             int bugs = replayed.isReproducedByBugId().size();
             String caught = replayed.reproducedBugCount() == bugs ? "all " : replayed.reproducedBugCount() + " of ";
@@ -78,12 +78,12 @@ public final class CheckText {
             text.addProperties();
             text.addContpteBlocks();
             text.addRaces();
-            List<String> never = report.neverReached();
-            text.addSection("never reached", never);
-            List<String> unmet = report.propertiesNeverMet();
+            List<String> neverReached = report.neverReached();
+            text.addSection("never reached", neverReached);
+            List<String> untestedProperties = report.propertiesNeverMet();
             // Skip this section if the previous one has already named all of these properties.
-            if (!never.containsAll(unmet)) {
-                text.addSection("preconditions not met", unmet);
+            if (!neverReached.containsAll(untestedProperties)) {
+                text.addSection("preconditions not met", untestedProperties);
             }
         }
         text.lines.add("");
@@ -93,6 +93,7 @@ public final class CheckText {
         return text.lines;
     }
 
+    /** Adds a row for each preset, which is a machine size with a set of enabled operations. */
     private void addPresets() {
         Table table = new Table("preset", ">steps", ">runs", ">steps/s");
         report.presets().stream()
@@ -101,6 +102,10 @@ public final class CheckText {
         addTable(table);
     }
 
+    /**
+     * Counts how often each operation has succeeded ("taken"), returned an error ("failed"), or was not allowed by the
+     * specification ("rejected"). The last column is the number of different reasons for rejecting it.
+     */
     private void addOperations() {
         Table table = new Table("operation", ">taken", ">failed", ">rejected", ">for reasons");
         for (OpKind kind : Ops.KINDS) {
@@ -115,12 +120,14 @@ public final class CheckText {
         addTable(table);
     }
 
+    /** Counts how often each invariant or rule was really tested, because its precondition held. */
     private void addProperties() {
         Table table = new Table("property", ">precondition met");
         CheckReport.propertyNames().forEach(name -> table.row(name, report.timesPreconditionMet(name)));
         addTable(table);
     }
 
+    /** Counts each kind of change to a contpte block, such as folding. Adds nothing if no block was ever formed. */
     private void addContpteBlocks() {
         if (report.coverage().blocks().isEmpty()) {
             return;
@@ -132,6 +139,7 @@ public final class CheckText {
         addTable(table);
     }
 
+    /** A race is a pair of an activity that spans several steps, such as writeback, and an operation during it. */
     private void addRaces() {
         RaceCoverage races = report.coverage().races();
         lines.addAll(

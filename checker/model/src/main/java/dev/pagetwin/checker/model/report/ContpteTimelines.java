@@ -13,25 +13,28 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Supplies {@link ObjectTimelines} with two things that matter for contpte and that the specification's state lacks:
- * the {@code PTE_CONT} bits of each block of PTEs, and the TLB flushes of each step. Both come from the implementation.
+ * Describes the {@code PTE_CONT} bits and the TLB flushes of a recorded run, for the timelines in a failure's report. A
+ * timeline lists the steps that have changed one object; see {@link ObjectTimelines}. The specification's state has
+ * neither these bits nor the flushes, so both come from the implementation.
  */
 final class ContpteTimelines {
-    /** A longer list of addresses is cut short. */
+    /** A description names at most this many addresses or ranges. */
     private static final int MAX_NAMED = 4;
 
     private ContpteTimelines() {}
 
-    /** Says for each block which of its PTEs have {@code PTE_CONT}. */
+    /** Maps each contpte block, with a name such as "A v0-v3 contpte", to the PTEs in it that have {@code PTE_CONT}. */
     static Map<TimelineKind.Key, String> describeBlocks(RecordedRun.StepSnapshot snapshot) {
         Bounds bounds = snapshot.spec().machine().bounds();
         Map<TimelineKind.Key, String> blocks = new LinkedHashMap<>();
         if (!hasContpte(bounds)) {
             return blocks;
         }
+        int ptesPerBlock = bounds.cont();
+        List<Va> addresses = bounds.vaIds();
         for (MmId mm : bounds.mmIds()) {
-            for (int first = 0; first < bounds.vas(); first += bounds.cont()) {
-                List<Va> block = bounds.vaIds().subList(first, Math.min(bounds.vas(), first + bounds.cont()));
+            for (int first = 0; first < bounds.vas(); first += ptesPerBlock) {
+                List<Va> block = addresses.subList(first, Math.min(bounds.vas(), first + ptesPerBlock));
                 Va start = block.get(0);
                 Va end = block.get(block.size() - 1);
                 blocks.put(
@@ -51,6 +54,7 @@ final class ContpteTimelines {
         List<String> with = new ArrayList<>();
         List<String> without = new ArrayList<>();
         for (Va va : block) {
+            // rawPtes() has keys such as "A v0", and lacks the empty PTEs.
             long pte = snapshot.implOnly().rawPtes().getOrDefault(mm + " " + va, PteCodec.NONE);
             if (PteCodec.isCont(pte)) {
                 with.add(va.symbol());
@@ -69,7 +73,7 @@ final class ContpteTimelines {
                 : "PTE_CONT except in " + Phrases.first(MAX_NAMED, without);
     }
 
-    /** The timeline of the flushes by core mm and the design; none on a machine without contpte. */
+    /** A list with the one timeline of all TLB flushes. The list is empty if there is no flush, or no contpte. */
     static List<ObjectTimeline> flushTimeline(RecordedRun recording) {
         Bounds bounds = recording.snapshots().get(0).spec().machine().bounds();
         if (!hasContpte(bounds)) {
@@ -80,18 +84,25 @@ final class ContpteTimelines {
             List<String> ranges = new ArrayList<>();
             for (HardwareEvent event : recording.snapshotAfter(step).events()) {
                 if (event instanceof HardwareEvent.Flushed flush) {
-                    ranges.add(range(flush.mm(), flush.first(), flush.last())
-                            + (flush.agents().contains(Agent.OTHER_CPU) ? "" : " on this CPU"));
+                    boolean reachesOtherCpus = flush.agents().contains(Agent.OTHER_CPU);
+                    String range = range(flush.mm(), flush.first(), flush.last());
+                    ranges.add(range + (reachesOtherCpus ? "" : " on this CPU"));
                 }
             }
             if (!ranges.isEmpty()) {
                 changes.add(flushChange(step, ranges));
             }
         }
-        return changes.isEmpty() ? List.of() : List.of(new ObjectTimeline(TimelineKind.TLB, "TLB", List.of(), changes));
+        if (changes.isEmpty()) {
+            return List.of();
+        }
+        return List.of(new ObjectTimeline(TimelineKind.TLB, "TLB", /* symbols= */ List.of(), changes));
     }
 
-    /** The change that shows a step's flushes. A flush lasts only for its step, so the value before is always none. */
+    /**
+     * Shows a step's flushes as a change from "no flush" to the flushed ranges. An attribute needs its {@code impl}
+     * value only to show a difference from the specification, so that value is null here.
+     */
     private static ObjectTimeline.Change flushChange(int step, List<String> ranges) {
         ObjectTimeline.Attribute before = new ObjectTimeline.Attribute("no flush", /* impl= */ null);
         ObjectTimeline.Attribute after =
@@ -99,7 +110,7 @@ final class ContpteTimelines {
         return new ObjectTimeline.Change(step, List.of(before), List.of(after));
     }
 
-    /** A range of addresses, such as {@code A v0-v3}. */
+    /** A range of addresses, such as {@code A v0-v3} for the virtual pages 0 to 3 of process A. */
     private static String range(MmId mm, Va first, Va last) {
         return mm + " " + first + (first.equals(last) ? "" : "-" + last);
     }

@@ -23,17 +23,19 @@ import java.util.regex.Pattern;
  * Points to the lines of a user's design that have to do with a failure, such as "last write to p0: MyTags.java:31,
  * writeTags(), in step 7". {@link FailureAdvice} prints them above the steps.
  *
- * <p>The lines are found in the calls that were recorded during the run. A <em>hook</em> is a method of the design that
+ * <p>The lines come from the calls that were recorded during the run. A <em>hook</em> is a method of the design that
  * the kernel calls. A <em>service</em> is a method of the kernel that a hook calls, for example to write a PTE or tags.
- * For each call, {@code byUser()} says whether it is in the user's own code, and not in code that the design inherits.
- * The <em>place</em> of a call is its file and line. The place of a {@link Difference} is instead a {@link StatePath}:
- * the part of the state in which the design differs from the specification. Four things are looked for:
+ * A call is {@code byUser()} if it is in the user's own code, and not in code that the design inherits.
+ *
+ * <p>{@link #lines} looks for four things:
  *
  * <ol>
  *   <li>if a dirty bit is lost, the first write after the racing access of another CPU;
- *   <li>if a monitor (a rule about the order of hardware events) is broken, the service call that breaks it;
+ *   <li>if a <em>monitor</em> (a rule about the order of PTE writes and TLB flushes) is broken, the service call that
+ *       breaks it;
  *   <li>the last write to a page or PTE that differs from the specification's;
- *   <li>the last write of a leaked field of the design, or else the last writes of any of its fields.
+ *   <li>if a field of the design holds leaked memory, the last write of that field. Otherwise, the latest writes of
+ *       any fields.
  * </ol>
  *
  * <p>Each line only says what has happened, and does not claim that the bug is there. For example, the fix for a leak
@@ -53,8 +55,8 @@ final class DesignEvidence {
     private static final int FIELD_WRITES_SHOWN = 3;
 
     /**
-     * A call of a hook, and the number of its step. After the failing step, the progress check may have taken further
-     * steps to finish all calls and free all memory. These further steps get the next numbers.
+     * A call of a hook, and the number of its step. A failure may be followed by a <em>teardown</em>: further steps
+     * that try to finish all system calls and free all memory. These steps are numbered on from the failing step.
      */
     private record HookCall(int step, TracedCall call) {}
 
@@ -75,16 +77,16 @@ final class DesignEvidence {
         Map<Integer, TracedStep> callsByStep = new TreeMap<>(recording.calls());
         callsByStep.forEach((step, calls) -> calls.hooks().forEach(call -> hooks.add(new HookCall(step, call))));
         int step = failure.step();
-        for (RecordedRun.LaterStep later : recording.progressCheckSteps()) {
+        for (RecordedRun.LaterStep teardownStep : recording.progressCheckSteps()) {
             step++;
-            for (TracedCall call : later.calls().hooks()) {
+            for (TracedCall call : teardownStep.calls().hooks()) {
                 hooks.add(new HookCall(step, call));
             }
         }
         Collections.reverse(hooks);
     }
 
-    /** The lines of a report; none if the design has written nothing that the failure is about. */
+    /** The lines for the report. There are none if no write of the design has to do with the failure. */
     List<String> lines() {
         List<String> lines = new ArrayList<>();
         findWriteAfterRace().ifPresent(lines::add);
@@ -99,7 +101,7 @@ final class DesignEvidence {
         if (!failure.broken().contains(MmuRule.NO_LOST_DIRTY_BIT.title())) {
             return Optional.empty();
         }
-        // In each hook, skip the service calls before the other CPU's access.
+        // A hook's list of services also has the accesses of other CPUs. Skip all entries before the first access.
         return hooksOfFailingStep().stream()
                 .flatMap(hook -> hook.call.services().stream().dropWhile(service -> !service.isOfOtherCpu()))
                 .filter(service -> service.byUser() && isWrite(service))
@@ -126,7 +128,7 @@ final class DesignEvidence {
                 .map(service -> "the call that breaks " + monitor.name() + ": " + sourceLineAndName(service));
     }
 
-    /** The last write of a field that the failure names as leaked, such as {@code saved[3]}. */
+    /** If the failure is a leak of a field, such as {@code saved[3]}, finds the last write of that field. */
     private Optional<String> findWriteOfLeakedField() {
         for (HookCall hook : hooks) {
             for (FieldChange change : hook.call.changes()) {
@@ -167,14 +169,15 @@ final class DesignEvidence {
      * written in the failing step, and describes the last write to it.
      */
     private Optional<String> findWriteToDifferingPageOrPte() {
-        List<HookCall> failing = hooksOfFailingStep();
+        List<HookCall> failingHooks = hooksOfFailingStep();
         for (Difference difference : failure.differences()) {
-            for (HookCall hook : failing) {
+            StatePath wrongPart = difference.place();
+            for (HookCall hook : failingHooks) {
                 List<TracedCall> services = hook.call.services();
                 for (int i = services.size() - 1; i >= 0; i--) {
                     TracedCall service = services.get(i);
-                    if (service.byUser() && writesTo(service, difference.place())) {
-                        return Optional.of("last write to " + objectAt(difference.place()) + ": "
+                    if (service.byUser() && writesTo(service, wrongPart)) {
+                        return Optional.of("last write to " + objectAt(wrongPart) + ": "
                                 + sourceLineAndName(service) + ", " + describeStepOf(hook));
                     }
                 }
@@ -183,32 +186,31 @@ final class DesignEvidence {
         return Optional.empty();
     }
 
-    /** Names the page or PTE at a place, such as {@code p0} (frame 0) or {@code v0 of A} (address 0 of process A). */
-    private static String objectAt(StatePath place) {
-        String object = String.join(" ", place.symbols());
-        return place.process() == null ? object : object + " of " + place.process();
+    /** Names the page or PTE at a path, such as {@code p0} (frame 0) or {@code v0 of A} (address 0 of process A). */
+    private static String objectAt(StatePath path) {
+        String object = String.join(" ", path.symbols());
+        return path.process() == null ? object : object + " of " + path.process();
     }
 
-    /** Whether a service call has written the PTE, the tags or the page flags at a place. */
-    private static boolean writesTo(TracedCall service, StatePath place) {
+    /** Whether a service call has written this part of the state: a PTE, a page's tags, or a page's flags. */
+    private static boolean writesTo(TracedCall service, StatePath path) {
         TracedCall.Operands operands = service.operands();
-        // Choose the services that can write this kind of place. A place in a process is a PTE. Any other place is a
-        // page's tags or its flags.
+        // Choose the services that can write such a part. A path that names a process leads to a PTE.
         Set<String> writers = FLAG_WRITES;
-        if (place.process() != null) {
+        if (path.process() != null) {
             // A write to the same address in another process does not count.
-            if (!operands.process().equals(place.process())) {
+            if (!operands.process().equals(path.process())) {
                 return false;
             }
             writers = PTE_WRITES;
-        } else if (place.endsAt("tags")) {
+        } else if (path.endsAt("tags")) {
             writers = TAG_WRITES;
         }
         // A symbol is the name of a frame, an address or a slot, such as p0 or v1. The call must have written every
-        // symbol of the place. copyTags writes only to its first argument, and reads the other.
+        // object that the path names. copyTags writes only to its first argument, and reads the other.
         Set<String> written = service.name().equals("copyTags") ? operands.firstArgument() : operands.symbols();
-        Set<String> wrong = place.symbols();
-        return writers.contains(service.name()) && isWrite(service) && !wrong.isEmpty() && written.containsAll(wrong);
+        Set<String> named = path.symbols();
+        return writers.contains(service.name()) && isWrite(service) && !named.isEmpty() && written.containsAll(named);
     }
 
     /** Whether the service call has written anything. A compare-and-exchange that has lost a race writes nothing. */
@@ -261,11 +263,11 @@ final class DesignEvidence {
     }
 
     private String describeStepOf(HookCall hook) {
-        // A step after the failing step belongs to the progress check, which tears everything down.
+        // A step after the failing step belongs to the teardown.
         return hook.step > failure.step() ? "at teardown" : "in step " + hook.step;
     }
 
-    /** The calls of the failing step and of the progress check after it, the latest first. */
+    /** The hook calls of the failing step and of the teardown after it, the latest first. */
     private List<HookCall> hooksOfFailingStep() {
         return hooks.stream().filter(hook -> hook.step >= failure.step()).toList();
     }

@@ -21,8 +21,8 @@ public record ExploreCoverage(List<ExplorationResult> rows) {
     }
 
     /**
-     * Names what no preset has reached: the enabled operations that never ran, the properties whose precondition never
-     * held, and the races that never occurred.
+     * Names what no preset has reached. First come the enabled operations that never ran. Next come the invariants and
+     * rules that were never tested, because their precondition never held. Last come the races that never occurred.
      */
     public List<String> neverReached() {
         List<String> never = new ArrayList<>(operationsNeverRun());
@@ -31,9 +31,7 @@ public record ExploreCoverage(List<ExplorationResult> rows) {
         return never;
     }
 
-    /**
-     * The specification rejects an operation for one of several reasons. This lists the reasons that never occurred.
-     */
+    /** The specification can reject an operation for several reasons. Lists the reasons that never occurred. */
     public List<String> rejectionsNeverGiven() {
         return namesNeverCounted(ExplorationResult::countsByRejection);
     }
@@ -43,12 +41,12 @@ public record ExploreCoverage(List<ExplorationResult> rows) {
         return sumOverPresets(ExplorationResult::countsByRejection).size();
     }
 
-    /** How often the precondition of each property held, in all presets. */
+    /** For each invariant or rule, how often its precondition held, summed over all presets. */
     public Map<String, Long> preconditions() {
         return new TreeMap<>(sumOverPresets(ExplorationResult::countsByPrecondition));
     }
 
-    /** Coverage counters, summed over all presets. */
+    /** How often each precondition, race and rejection occurred, by name and summed over all presets. */
     public Map<String, Long> coverageCounts() {
         return sumOverPresets(ExplorationResult::coverageCounts);
     }

@@ -14,11 +14,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The output of {@code explore --json}: an {@link ExploreReport}, rearranged for JSON. The components of this record
- * and of its nested records become the JSON keys.
+ * and of its nested records become the JSON keys. The command searches all states of some <em>presets</em>. A preset is
+ * a machine size with a set of enabled operations.
  *
- * @param because the last line of the text report
+ * @param because the last line of the text report, with the reason for the verdict
  * @param subject what was explored
  * @param left the presets that were not explored because of an interrupt
+ * @param neverReached the operations, preconditions of invariants, and races that occurred in no preset
+ * @param rejectionsNeverGiven the specification's reasons for refusing an operation that occurred in no preset
+ * @param coverageCounts how often each precondition, race and rejection occurred; counts of 0 are left out
  * @param divergence the failure, or null if there is none
  * @param file the file of that failure, or null
  * @param timing the measurements, which are the only part that varies between two runs
@@ -58,25 +62,29 @@ record ExploreJson(
     }
 
     /**
-     * The check for deadlocks and leaks.
+     * The check for deadlocks and leaks. Each number counts states.
      *
      * @param busyStates the states with calls in progress, which test that the calls can finish
      * @param idleStates the states without calls in progress, which test that all memory can be freed
-     * @param undecided the states in which the check gave up
+     * @param searched the states that needed a search of their own, because no quick proof applied to them
+     * @param undecided the states in which that search gave up
      */
     record ProgressJson(boolean proven, long busyStates, long idleStates, long searched, long undecided) {}
 
     /**
      * The search of one preset; see {@link ExplorationResult}.
      *
-     * @param together the states in which all features of a preset such as {@code swap+fork} act on the same page; null
-     *     if the preset combines no features
+     * @param exhausted whether every reachable state was visited
+     * @param transitions the number of steps that were tried from the visited states
+     * @param together for a preset that combines features, such as {@code swap+fork}, the number of states in which all
+     *     of them act on the same page; null for other presets
      * @param levels the number of new states at each depth
-     * @param stuck the states in which no operation changes anything
-     * @param otherDisagreements the failures that were ignored, because the search was for a different kind
+     * @param stuck the number of states in which no operation changes anything
+     * @param otherDisagreements the number of failures that were ignored, because the search was for a different kind
      * @param collisionOdds the probability that a hash collision has hidden a state
      * @param limit the limit that has ended the search early, or null
      * @param taken how often each operation ran
+     * @param actions counts for each combination of an operation and its arguments
      */
     record PresetJson(
             String name,
@@ -120,6 +128,7 @@ record ExploreJson(
         }
     }
 
+    /** What one preset's search never reached. {@code arguments} has single values, such as {@code fault page=none}. */
     record NeverReached(
             List<String> operations,
             List<String> arguments,
@@ -145,6 +154,7 @@ record ExploreJson(
         }
     }
 
+    /** The speed of one preset's search. {@code bytes} is its peak use of memory. */
     record PresetTiming(double seconds, long statesPerSecond, long transitionsPerSecond, long bytes) {
         static PresetTiming of(ExplorationResult row) {
             return new PresetTiming(

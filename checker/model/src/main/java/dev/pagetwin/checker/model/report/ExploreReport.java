@@ -30,10 +30,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * preset is meant to test; see {@link #gaps}. {@link ExploreText}, {@link ExploreJson} and {@link ExploreTable} format
  * the report.
  *
- * <p>A <em>row</em> is the result of one preset, and is <em>exhausted</em> if its search has visited every state. The
- * <em>design</em> (the implementation under test) may declare conditions with {@code @Sometimes}.
- * Each condition must hold in at least one state. A <em>property</em> is an
- * invariant or a monitor, and a <em>monitor</em> is a rule for the hardware events of a step.
+ * <p>A <em>row</em> is the result of one preset. A row is <em>exhausted</em> if its search has visited every state.
+ *
+ * <p>The <em>design</em> (the implementation under test) may mark conditions with {@code @Sometimes}, to demand that
+ * each holds in at least one state. A condition that never holds is a gap too.
  *
  * @param subject what was explored, in words
  * @param requiresEveryOperation whether an enabled operation that never runs counts as a gap
@@ -55,7 +55,7 @@ public record ExploreReport(
     /** The name of the test result that lists the design's {@code @Sometimes} conditions which no state meets. */
     public static final String SOMETIMES_RESULT_NAME = "sometimes";
 
-    /** The last line gives at most this many reasons for an inconclusive verdict. {@link #tests()} has them all. */
+    /** The last line of the report gives at most this many reasons for an inconclusive verdict. */
     private static final int MAX_REASONS = 3;
 
     // ---- the verdict
@@ -69,7 +69,7 @@ public record ExploreReport(
         return rows.stream().anyMatch(ExploreReport::isFailure);
     }
 
-    /** The steps of a row's failing run are null if the row has not failed. */
+    /** Whether the search of a preset has found a failing run. */
     private static boolean isFailure(ExplorationResult row) {
         return row.failingSteps() != null;
     }
@@ -101,7 +101,7 @@ public record ExploreReport(
     /** Names the preset that has failed, the length of the failing run, what it breaks, and its file. */
     private String describeFailure() {
         ExplorationResult last = rows.get(rows.size() - 1);
-        // A failure of the specification itself has no counterexample, so take the steps from the row.
+        // If the specification breaks its own invariant, there is no counterexample. Then take the steps from the row.
         List<?> ops = counterexample == null ? last.failingSteps() : counterexample.steps();
         String steps = Phrases.count(ops == null ? 0 : ops.size(), "step");
         String where = last.settings().preset().name() + " in " + steps;
@@ -127,8 +127,8 @@ public record ExploreReport(
     }
 
     /**
-     * One result for each preset, and one for each gap that concerns no single preset. A failed preset is left out if
-     * its failure has a counterexample, which is reported separately.
+     * The report as a list of test results: one for each preset, and one for each gap that concerns no single preset.
+     * If there is a counterexample, its preset is left out, because the caller reports that failure itself.
      */
     public List<TestResult> tests() {
         return tests(rows.stream()
@@ -176,7 +176,7 @@ public record ExploreReport(
         if (!row.isExhausted()) {
             gaps.add(describeLimit(row));
         }
-        // The progress check searches for a way to finish all calls and free all memory, and may give up.
+        // In each state, the progress check searches for a way to finish all calls and free all memory. It may give up.
         if (row.statesWithProgressUndecided() > 0) {
             gaps.add("the progress check gave up in " + Phrases.count(row.statesWithProgressUndecided(), "state"));
         }
@@ -190,21 +190,21 @@ public record ExploreReport(
         return gaps;
     }
 
-    /** The enabled operations that a complete, passing search never ran; empty unless every operation is required. */
+    /** The enabled operations that count as gaps because they never ran. Only a complete, passing search has any. */
     private List<String> enabledButNeverRun(ExplorationResult row) {
         return requiresEveryOperation && row.isExhausted() && !isFailure(row) ? row.operationsNeverTaken() : List.of();
     }
 
     /** Says why a search has not visited every state. */
     private static String describeLimit(ExplorationResult row) {
-        // The reason is null if nothing has stopped the search early, so that only the depth limit has cut it.
+        // The reason names what has stopped the search early. If it is null, the search has ended at its depth limit.
         String reason = row.outcome().reason();
         return reason == null
                 ? "the depth of " + row.settings().depth() + " steps was reached"
                 : "stopped at depth " + row.depth() + ", " + reason;
     }
 
-    /** The design's own conditions that hold in no state. Only a complete search can show that. */
+    /** The {@code @Sometimes} conditions that hold in no state. Empty unless all presets were searched completely. */
     private List<String> unreachableConditions() {
         boolean complete = presetsNotSearched.isEmpty() && rows.stream().allMatch(ExplorationResult::isExhausted);
         return complete ? coverage().commonToAllPresets(ExplorationResult::conditionsNeverMet) : List.of();
@@ -217,13 +217,16 @@ public record ExploreReport(
 
     // ---- parts of the printed report
 
-    /** The {@link #notes}, and a further note for each monitor in {@link #monitorsForReview}. */
+    /** The {@link #notes}, and a further note for each rule in {@link #monitorsForReview}. */
     public List<String> allNotes() {
         return Stream.concat(notes.stream(), monitorsForReview().stream().map(HardwareRules::reviewNote))
                 .toList();
     }
 
-    /** The names of the broken monitors that do not fail a run, but ask a person to review the design. */
+    /**
+     * The names of the broken monitors that do not fail a run, but ask a person to review the design. A monitor is a
+     * rule about the PTE writes and TLB flushes of a step.
+     */
     public List<String> monitorsForReview() {
         return rows.stream()
                 .flatMap(row -> row.monitorsBrokenForReview().stream())
@@ -231,7 +234,10 @@ public record ExploreReport(
                 .toList();
     }
 
-    /** The trace of a violation in the specification itself, which has no counterexample file. */
+    /**
+     * If a search of the specification alone has failed, lists the broken invariant and the steps that lead there. Such
+     * a failure has no counterexample file.
+     */
     public List<String> traceOfSpecification() {
         List<String> lines = new ArrayList<>();
         for (ExplorationResult row : rows) {

@@ -14,23 +14,28 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The results of an exhaustive search as tab-separated values, with a row for each preset. The table has no times, so
- * the same search gives the same table, on threads and on Spark.
+ * The results of {@code pagetwin explore} as tab-separated values. There is a row for each preset, which is a machine
+ * size with a set of enabled features, such as {@code swap+fork}. The table contains no timings, so a search always
+ * gives the same table, whether it runs on local threads or on a Spark cluster.
  */
 public final class ExploreTable {
     /** The header and the rows of the presets that have been explored. */
     private final StringBuilder finished =
             new StringBuilder(line("features", "bounds", "states", "transitions", "depth", "together", "result"));
 
+    /** The names of these presets. */
     private final Set<String> explored = new HashSet<>();
     private final boolean requiresEveryOperation;
 
-    /** @param requiresEveryOperation whether an enabled operation that never runs counts as a gap in the coverage */
+    /** @param requiresEveryOperation whether a search is inconclusive if an enabled operation never runs */
     public ExploreTable(boolean requiresEveryOperation) {
         this.requiresEveryOperation = requiresEveryOperation;
     }
 
-    /** Appends the row of a preset. */
+    /**
+     * Appends the row of a preset. The column "together" counts the states in which all features of the preset act on
+     * the same page.
+     */
     public void add(ExplorationResult row) {
         Preset preset = row.settings().preset();
         explored.add(preset.name());
@@ -45,14 +50,17 @@ public final class ExploreTable {
     }
 
     /**
-     * The rows so far, and one for each preset that was not searched because of an interrupt. If all pairs of features
-     * were explored, further rows name the pairs that cannot be combined.
+     * The whole table: the rows so far, and a row for each preset that was not searched because of an interrupt. If all
+     * compatible pairs of features were explored, further rows name the incompatible pairs.
      */
     public String text(List<String> presetsNotSearched) {
         StringBuilder text = new StringBuilder(finished);
-        presetsNotSearched.forEach(name -> text.append(notExplored(
-                name, ModelVerdicts.judge(new Gaps(name, "interrupted")).text())));
-        if (Presets.family("pairs").stream().allMatch(pair -> explored.contains(pair.name()))) {
+        for (String name : presetsNotSearched) {
+            String verdict = ModelVerdicts.judge(new Gaps(name, "interrupted")).text();
+            text.append(notExplored(name, verdict));
+        }
+        boolean exploredAllPairs = Presets.family("pairs").stream().allMatch(pair -> explored.contains(pair.name()));
+        if (exploredAllPairs) {
             for (List<String> pair : Features.incompatiblePairs()) {
                 text.append(notExplored(String.join("+", pair), "SKIP: " + Features.conflict(pair)));
             }
@@ -60,9 +68,12 @@ public final class ExploreTable {
         return text.toString();
     }
 
-    /** The last column: why the search has ended, or its verdict and the gaps in its coverage. */
+    /**
+     * The last column. It says "exhausted" for a pass, and gives the verdict for a failure. For any other search, it
+     * gives the verdict and the gaps: what the search should have covered and did not.
+     */
     private String result(ExplorationResult row) {
-        // A report of this one preset works out its verdict and gaps.
+        // ExploreReport works out verdicts and gaps, so make a report of this one preset.
         ExploreReport report = new ExploreReport(
                 /* subject= */ "",
                 /* notes= */ List.of(),

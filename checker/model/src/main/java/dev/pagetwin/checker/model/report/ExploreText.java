@@ -13,8 +13,9 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * Formats an {@link ExploreReport} for {@code explore --verbose}: a table of the presets and, unless one has failed,
- * what the search never reached. A column whose heading begins with {@code >} is aligned to the right.
+ * Formats an {@link ExploreReport} for {@code explore --verbose}. The first table has a row for each preset, which is a
+ * machine size with a set of enabled operations. If no preset has failed, the text then lists what the searches never
+ * reached. In the tables, a column whose heading begins with {@code >} is aligned to the right.
  */
 final class ExploreText {
     private final ExploreReport report;
@@ -29,6 +30,7 @@ final class ExploreText {
         lines.add("");
         lines.addAll(resultTable());
         lines.add("");
+        // These lines are empty unless the specification has broken one of its own invariants.
         lines.addAll(report.traceOfSpecification());
         if (!report.hasFailed()) {
             describeProgress().forEach(line -> lines.addAll(Wrap.words("", line)));
@@ -80,7 +82,15 @@ final class ExploreText {
         return names.isEmpty() ? "none" : String.join(", ", names);
     }
 
-    /** A row for each preset; {@link ExploreJson.PresetJson} explains the columns. */
+    /**
+     * A row for each preset. Three of the columns need explaining:
+     *
+     * <ul>
+     *   <li>"together" counts the states in which all features of a preset, such as swap and fork, act on one page;
+     *   <li>"stuck" counts the states in which no operation changes anything;
+     *   <li>"collision odds" is the probability that a hash collision has hidden a state.
+     * </ul>
+     */
     private List<String> resultTable() {
         Table table = new Table(
                 "preset",
@@ -112,7 +122,10 @@ final class ExploreText {
         return table.lines(Colours.PLAIN);
     }
 
-    /** For each preset, the number of operations, arguments and so on that it never reached. */
+    /**
+     * Counts what each preset never reached. An argument is a single value, such as {@code fault page=none}. A
+     * precondition is the case in which an invariant applies.
+     */
     private List<String> neverReachedTable() {
         Table table =
                 new Table("not reached in", ">operations", ">arguments", ">preconditions", ">races", ">rejections");

@@ -21,12 +21,12 @@ import java.util.List;
  * test.
  *
  * <p>A counterexample ({@code cex}) is a stored failing run, and a <em>design</em> is the implementation that has
- * failed. The advice depends on whose bug it is:
+ * failed. The advice depends on where the bug is:
  *
  * <ul>
- *   <li>a user's design: the lines of that design, from {@link DesignEvidence};
- *   <li>a built-in design: pagetwin's source files that specify and implement the failing step;
- *   <li>a seeded bug, which was planted on purpose: only the command that replays it.
+ *   <li>For a user's design, it names lines of that design, which {@link DesignEvidence} finds.
+ *   <li>For a built-in design, it names pagetwin's source files that specify and implement the failing step.
+ *   <li>For a <em>seeded bug</em>, which was planted on purpose, it gives only the command that replays the failure.
  * </ul>
  */
 public final class FailureAdvice {
@@ -38,10 +38,12 @@ public final class FailureAdvice {
      */
     public static List<String> nextStepLines(Counterexample cex, Design design, Path file) {
         List<String> lines = new ArrayList<>(relatedFiles(cex, design));
-        boolean isLoadedByUser = !ReplayCommands.loadArguments(design).isEmpty();
-        if (isLoadedByUser) {
+        // A built-in design needs no arguments to be loaded. If the arguments for a user's design are not known, no
+        // branch below applies, because no replay command can be given.
+        boolean isReloadableUserDesign = !ReplayCommands.loadArguments(design).isEmpty();
+        if (isReloadableUserDesign) {
             lines.add(replayLine(cex, design, file));
-            // LockstepContract is the test base class that replays the files of that directory.
+            // LockstepContract is a base class for tests, which replays the files in src/test/counterexamples.
             lines.add("to keep it as a test: copy it to src/test/counterexamples, and extend LockstepContract");
         } else if (isSeededBug(cex) || hasKnownBug(design)) {
             // The failure is expected, so it is not worth keeping as a test.
@@ -61,13 +63,14 @@ public final class FailureAdvice {
 
     /**
      * The lines to print above the steps, which name the places in the source that have to do with the failure. There
-     * are none for a seeded bug, whose place is known, or for a design in C, which reports such places itself.
+     * are none for a seeded bug, whose place is known. There are none for a design written in C either, because such a
+     * design reports the places itself.
      */
     public static List<String> placesToLookAt(Counterexample cex, RecordedRun recording, Design design) {
         Divergence failure = cex.divergence();
         List<String> lines = new ArrayList<>();
-        // The evidence for a user's design comes from the recorded calls of its hooks (the methods that the kernel
-        // calls). The design's probe says whether these calls can be recorded.
+        // The advice for a user's design comes from recorded calls of its hooks (the methods that the kernel calls).
+        // So it needs a design whose calls can be traced.
         boolean isTraceableUserDesign = design.probe().tracesCalls() && !isBuiltIn(design);
         if (isTraceableUserDesign) {
             if (CrashPlace.isInDesign(failure)) {
@@ -94,13 +97,16 @@ public final class FailureAdvice {
         return !isSeededBug(cex) && isBuiltIn(design);
     }
 
-    /** The class of the failing operation. If the operation is wrapped in a race, this is the class inside. */
+    /** The class of the failing operation. If a {@link Raced} wraps the operation, this is the class inside. */
     private static Class<?> lastOperation(Counterexample cex) {
         Op last = cex.ops().get(cex.ops().size() - 1);
         return Raced.without(last).getClass();
     }
 
-    /** For a built-in design, names the file that specifies the failing step and the files of the arch code. */
+    /**
+     * For a bug in a built-in design, names the file that specifies the failing step, and the files of the design's
+     * architecture-specific code.
+     */
     public static List<String> relatedFiles(Counterexample cex, Design design) {
         if (!isBugInBuiltInDesign(cex, design)) {
             return List.of();
@@ -116,7 +122,7 @@ public final class FailureAdvice {
         return lines;
     }
 
-    /** A line with the place of the exception that has ended a run, without its message; none if nothing was thrown. */
+    /** A line that says where the run has thrown, or was stopped in an endless loop. Empty if it did neither. */
     private static List<String> thrownAt(Divergence divergence) {
         ThrowSites.ThrowSite place = CrashPlace.findThrowSite(divergence);
         if (place == null) {
@@ -131,7 +137,8 @@ public final class FailureAdvice {
     }
 
     /**
-     * Whether the design models a published design with known bugs. The list of seeded bugs includes those bugs.
+     * Whether the design models a published patch with known bugs. Those bugs are listed in {@link SeededBugs#ALL},
+     * beside the planted bugs.
      */
     private static boolean hasKnownBug(Design design) {
         return Designs.ALL.contains(design) && SeededBugs.ALL.stream().anyMatch(bug -> bug.design() == design);

@@ -23,12 +23,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". Every
- * report of a failure begins with this sentence. The first of these that applies is used:
+ * report of a failure begins with this sentence. The first case that applies decides what the sentence describes:
  *
  * <ol>
- *   <li>The failing step is a read, and has returned a wrong value.
- *   <li>The counterexample has a {@link Harm} (an effect that user space can see), and nothing was thrown.
- *   <li>Otherwise the sentence is about the kernel: a broken rule, an exception, or the first field that differs.
+ *   <li>If the failing step has read a wrong value, it describes that read.
+ *   <li>If nothing was thrown and the counterexample records a {@link Harm} (an effect that user space can see), it
+ *       describes that effect.
+ *   <li>Otherwise it describes the kernel: a broken rule, an exception, or the first field that differs from the
+ *       specification.
  * </ol>
  *
  * <p>The sentence names only processes, calls and stores that occur in the steps of the counterexample.
@@ -53,8 +55,10 @@ public final class FailureSentence {
         if (wrongResult != null) {
             return wrongResult;
         }
+        // The end holds the harm, and any further steps that are needed to show the harm. It is null if none is known.
         Counterexample.End end = cex.end();
-        if (end != null && CrashPlace.describeThrowSite(failure) == null) {
+        boolean hasThrown = CrashPlace.describeThrowSite(failure) != null;
+        if (end != null && !hasThrown) {
             return describeHarm(end, failure, stores);
         }
         return describeState(cex, Ops.kindOf(last.op()).name());
@@ -73,6 +77,7 @@ public final class FailureSentence {
             return call + " breaks a rule: " + builtInRules.get(0);
         }
         Difference first = failure.differences().get(0);
+        // For the first three kinds of failure below, impl() is a description of the problem.
         String problem = Objects.requireNonNullElse(CrashPlace.describeThrowSite(failure), first.impl());
         return switch (failure.failure()) {
             case CRASH -> call + " goes wrong: " + problem;
@@ -88,10 +93,13 @@ public final class FailureSentence {
     /** Describes a failing step that is a read and has returned a wrong value; null for any other step. */
     private static @Nullable String describeWrongResult(
             Counterexample.Step step, Divergence failure, StoreHistory stores) {
-        if (!(ValueText.parseResult(failure.implResult("")) instanceof Result.Value found)
-                || !(step.result() instanceof Result.Value expected)) {
+        // The step holds the specification's result. implResult() gives the implementation's result if it differs, and
+        // otherwise its argument. Go on only if they differ and both are values, as opposed to "ok" or an error.
+        Result implResult = ValueText.parseResult(failure.implResult(/* specResult= */ ""));
+        if (!(implResult instanceof Result.Value found) || !(step.result() instanceof Result.Value expected)) {
             return null;
         }
+        // Ignore any racing access of another CPU. Ldg reads a tag, and Load reads data.
         Op op = Raced.without(step.op());
         if (op instanceof Ldg ldg) {
             boolean storedItself = stores.hasStored(Kind.TAGS, ldg.mm(), ldg.va(), expected.value());
@@ -118,18 +126,19 @@ public final class FailureSentence {
             return describeLeak(leak);
         }
         if (harm instanceof Harm.Event event) {
-            // The event's text has a part before the process and a part after it. What the event could lead to is left
-            // out, since that has not happened in this run.
+            // For example: "the page of " + "process A" + " at v0 is wrongly marked clean". The event also names a
+            // possible consequence. That is left out, because it has not happened in this run.
             return event.opening() + (event.process() == null ? "" : "process " + event.process()) + event.closing();
         }
-        // The differences describe the state right after the failing step. They give the values that are read only if
-        // the read needs no further steps before it.
+        // The only other harm is a wrong read. Try to name the values, which come from the differences. These describe
+        // the state right after the failing step, so they are of no use if further steps lie before the read.
         Harm.WrongRead read = (Harm.WrongRead) harm;
         Difference page = end.steps().isEmpty() ? findPageThatIsRead(read, failure.differences()) : null;
         String withValues = page == null ? null : describeWithValues(read, page, stores);
         return withValues != null ? withValues : "process " + read.words();
     }
 
+    /** The design says what has leaked: one of its fields such as {@code saved[3]}, a block, or anything else. */
     private static String describeLeak(Harm.LeakedTags leak) {
         if (leak.isField()) {
             return Harm.LeakedTags.PREFIX + "no page needs " + leak.description() + " any more, but it is not freed";
@@ -137,7 +146,10 @@ public final class FailureSentence {
         return leak.isBlock() ? "tag storage leaks: " + leak.description() : leak.words();
     }
 
-    /** The difference in the content of the page that is read. Null if several pages differ, or any mapping does. */
+    /**
+     * Finds the difference in the content of the page that is read. Returns null unless exactly one page differs and
+     * all address spaces agree. Otherwise it is not certain which page the read sees.
+     */
     private static @Nullable Difference findPageThatIsRead(Harm.WrongRead read, List<Difference> differences) {
         String field = read.kind() == Kind.TAGS ? "tags" : "data";
         List<Difference> pages = differences.stream()
@@ -159,8 +171,10 @@ public final class FailureSentence {
                     fitsInInt && stores.hasStored(Kind.DATA, read.process(), read.va(), Integer.parseInt(stored));
             return describeRead(read.process(), "the value " + found, va, stored, storedItself);
         }
+        // Both strings have one digit for each granule. For "1123" and "1103", the first wrong granule is number 2.
         int granule = Arrays.mismatch(stored.toCharArray(), found.toCharArray());
-        // A counterexample file records only the first tags of a large page, so the first wrong granule may be missing.
+        // A counterexample file cuts the tags of a large page short. So check that the mismatch lies among the digits,
+        // and not after the cut.
         boolean isRecorded = granule >= 0
                 && granule < Math.min(stored.length(), found.length())
                 && HEX_DIGITS.matcher(stored.substring(0, granule + 1)).matches();

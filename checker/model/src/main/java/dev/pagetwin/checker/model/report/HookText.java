@@ -29,11 +29,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   saved[0]: bytes 07 -&gt; none
  * </pre>
  *
- * <p>A step can make thousands of calls, so many are left out: repeated reads, most rounds of a loop, and
- * <em>routine</em> hooks, which do not involve the user's own code or fields.
+ * <p>A step can make thousands of calls, so many are left out: repeated reads, most rounds of a loop, and hooks that do
+ * not involve the user's own code or fields.
  *
- * <p>A design extends a class of the checker, and <em>inherits</em> the hooks that it does not override. For each call,
- * {@code byUser()} says whether the call is in the user's own code, and its <em>place</em> is its file and line.
+ * <p>A design extends a class of the checker, and inherits the hooks that it does not override. A call is
+ * {@code byUser()} if it is in the user's own code. The <em>place</em> of a call is its file and line.
  */
 public final class HookText {
     /** The most rounds of one loop that are shown; see {@link #roundsToShow}. */
@@ -59,9 +59,9 @@ public final class HookText {
      * A call, a changed field, or a remark.
      *
      * @param nested whether the row belongs to the hook above it
-     * @param place the file and line of a call, or why it has none; empty for other rows
+     * @param place the file and line of a call, or a remark such as "not implemented"; empty for other rows
      * @param byUser whether that place is in the user's code
-     * @param isGap whether the row only counts rows that are left out
+     * @param isGap whether the row stands for omitted rows, as "... 3 similar calls" does
      */
     public record Row(boolean nested, String text, String place, boolean byUser, boolean isGap) {
         private Row(boolean nested, String text) {
@@ -91,10 +91,11 @@ public final class HookText {
     }
 
     /**
-     * What a report shows of a step.
+     * The rows that a report shows for a step.
      *
-     * @param failure the failure of the run; null if it passes
-     * @param failing whether this is the failing step, which also shows the service calls of inherited hooks
+     * @param failure the failure of the run; null if the run passes
+     * @param failing whether this is the failing step. For that step, the service calls of inherited hooks are shown
+     *     too
      */
     public static List<Row> rows(TracedStep step, ReportFocus focus, @Nullable Divergence failure, boolean failing) {
         HookText text = new HookText(focus, failing);
@@ -112,8 +113,8 @@ public final class HookText {
     }
 
     private boolean isWorthShowing(TracedCall hook, @Nullable Divergence failure) {
-        // Hooks that only read PTEs are shown only in a failing step that has left a wrong state. An earlier step
-        // cannot have read a wrong PTE, because the checker compares every PTE after each step.
+        // A hook that only reads PTEs matters only if it may have read a wrong PTE. The checker compares every PTE
+        // after each step, so that can only happen in the failing step, and only if the states differ after it.
         boolean leavesWrongState =
                 isFailingStep && failure != null && !failure.differences().isEmpty();
         if (onlyReadsPtes(hook) && !leavesWrongState) {
@@ -128,16 +129,16 @@ public final class HookText {
 
     /** Whether to show the call of an optional hook that the design does not implement. */
     private boolean showsMissingHook(TracedCall hook, @Nullable Divergence failure) {
-        boolean isNotification = hook.returnsNothing();
-        if (!isNotification) {
+        // If the hook has a result, a default answers in its place, so the design has missed nothing.
+        if (!hook.returnsNothing()) {
             return false;
         }
-        // The call is hidden in the steps before a failure, unless the failure is a leak. The hook that should have
+        // In a failing run, show the call only in the failing step. A leak is an exception: the hook that should have
         // freed the memory may be called long before the leak is found.
         return isFailingStep || failure == null || DesignEvidence.isLeak(failure);
     }
 
-    /** Whether a hook that the design inherits has run none of the design's code, and changed none of its fields. */
+    /** Whether the hook is inherited, has run none of the design's code, and has changed none of its fields. */
     private static boolean isRoutine(TracedCall hook) {
         return hook.isInherited()
                 && hook.changes().isEmpty()
@@ -219,10 +220,10 @@ public final class HookText {
 
     /**
      * Adds the calls in their order, but not every round of a loop. Calls count as rounds of one loop if they have the
-     * same name and source line, and so do their service calls. A row such as "... 3 similar calls" stands for the
-     * rounds that are left out.
+     * same {@link #callSites}. A row such as "... 3 similar calls" stands for the rounds that are left out.
      */
     private void addAbridged(boolean nested, List<TracedCall> calls, Consumer<TracedCall> addCall) {
+        // A loop is identified by its call sites, and a round by its index in calls.
         Map<List<String>, List<Integer>> roundsByLoop = new HashMap<>();
         for (int i = 0; i < calls.size(); i++) {
             roundsByLoop
@@ -242,9 +243,8 @@ public final class HookText {
     }
 
     /**
-     * Picks the first and the last round of a loop, and a few in between. In a long loop, a round in between is picked
-     * only if it is about the failure. A round is given by its index in {@code calls}, and the result may name a round
-     * twice.
+     * Picks the rounds of a loop to show, as indexes in {@code calls}. A short loop is shown whole. Of a long loop, the
+     * first and last rounds are shown, and a few others that concern the failure. The result may contain duplicates.
      */
     private List<Integer> roundsToShow(List<Integer> rounds, List<TracedCall> calls) {
         List<Integer> shown = new ArrayList<>(List.of(rounds.get(0), rounds.get(rounds.size() - 1)));

@@ -33,7 +33,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
      * The result for one bug.
      *
      * @param search the result of the search; its counterexample is null if the bug was not found
-     * @param fileStatus the status of its counterexample file; empty if none was requested
+     * @param fileStatus remarks about the bug's counterexample file; empty if the user has not asked for files
      * @param nanos the time spent searching and shrinking
      */
     public record Row(SeededBugSearch.SearchedBug search, String fileStatus, long nanos) {}
@@ -48,11 +48,15 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
         return rows.stream().anyMatch(row -> !row.fileStatus().isEmpty());
     }
 
-    /** A table with a row for each bug. */
+    /**
+     * A table with a row for each bug. Three columns give the length of a failing run: as it was "found", after it was
+     * "shrunk", and the "shortest" that is known. The column "breaks" names the invariant or rule that the bug breaks.
+     */
     public List<String> lines() {
         // The last column has a heading only if files were requested. A heading with ">" is aligned to the right.
-        String file = hasFiles() ? "file" : "";
-        Table table = new Table("bug", ">steps run", ">seconds", ">found", ">shrunk", ">shortest", "breaks", file);
+        String fileHeading = hasFiles() ? "file" : "";
+        Table table =
+                new Table("bug", ">steps run", ">seconds", ">found", ">shrunk", ">shortest", "breaks", fileHeading);
         for (Row row : rows) {
             SeededBug bug = row.search().bug();
             Counterexample cex = row.search().counterexample();
@@ -67,6 +71,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
                     row.fileStatus());
         }
         List<String> lines = new ArrayList<>(table.lines(Colours.PLAIN));
+        // A bug that leaks information could be a security hole, so the report adds a notice about disclosing it.
         boolean leaksInformation = rows.stream()
                 .map(row -> row.search().counterexample())
                 .anyMatch(cex -> cex != null && cex.divergence().leaksInformation());
@@ -79,6 +84,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
 
     /** The summary line. */
     public VerdictLine verdictLine() {
+        // The verdict is a pass if all bugs were found, and otherwise inconclusive.
         Hunted evidence = new Hunted("all bugs", foundAllBugs(), conclusion());
         return new VerdictLine(RunResult.verdictOf(List.of(ModelVerdicts.judge(evidence))), conclusion());
     }
@@ -114,17 +120,23 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
                 new Timing(Json.seconds(rows.stream().mapToLong(Row::nanos).sum()), seconds));
     }
 
-    /** The JSON report. The components of this record and of the records below become the JSON keys. */
+    /**
+     * The JSON report. The components of this record and of the records below become the JSON keys.
+     *
+     * @param left the bugs that were not searched because of an interrupt
+     */
     private record Document(
             String command, String verdict, long seed, List<String> left, List<BugJson> bugs, Timing timing) {}
 
+    /** The seconds spent in all, and on each bug. */
     private record Timing(double seconds, Map<String, Double> bugs) {}
 
     /**
      * The result for one bug.
      *
-     * @param breaks the property that the bug must break
-     * @param steps the random steps that were run
+     * @param breaks the invariant or rule that the bug must break
+     * @param preset the name of the machine configuration in which a search finds the bug
+     * @param steps the number of random steps that were run
      * @param shortest the length of the shortest known counterexample
      * @param before the length of the failing run before shrinking; null if the bug was not found
      * @param after its length after shrinking

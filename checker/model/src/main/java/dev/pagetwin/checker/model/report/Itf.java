@@ -23,13 +23,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Exports a run in the Informal Trace Format (ITF), the JSON format for traces of the Apalache and Quint model
  * checkers.
  *
- * <p>The trace has one state for boot and one after each step. Each state has three variables: {@code action} (the step
- * and its result, in one line), {@code spec} and {@code impl} (the states of the two sides). The {@code #meta} field of
- * a state has the step again, with its arguments one by one. The private records below mirror the structure of the JSON
- * document.
+ * <p>The trace has one state for boot and one after each step. Each state has three variables. {@code action} is the
+ * step and its result, in one line. {@code spec} and {@code impl} are the states of the specification and of the
+ * implementation. The {@code #meta} field of a state repeats the step, with each argument as a separate entry. The
+ * private records below mirror the structure of the JSON document.
  *
- * <p>The library itf-py makes a Python class of each variant and record. So their names and fields must be identifiers,
- * and must not be keywords of Python.
+ * <p>A reader of such traces, the library itf-py, makes a Python class of each record and each {@link Variant}. So all
+ * names of types and fields must be valid in Python.
  */
 public final class Itf {
     private static final String FORMAT = "https://apalache-mc.org/docs/adr/015adr-trace.html";
@@ -45,17 +45,18 @@ public final class Itf {
 
     private record TraceState(@SerializedName("#meta") StateMeta meta, String action, Object spec, Object impl) {}
 
+    /** The step's fields are written beside {@code index}. The state at boot has no step. */
     private record StateMeta(
             int index, @Json.Inline @Nullable StepMeta step) {}
 
     private record StepMeta(String action, Map<String, String> arguments, String result) {}
 
-    /** ITF's form for one case of a sum type. */
+    /** ITF's form for one case of a sum type, such as a sealed interface. {@code tag} is the name of the case. */
     private record Variant(String tag, Object value) {}
 
     private Itf() {}
 
-    /** Renders the trace. */
+    /** The trace of a counterexample, as a record that can be written as JSON. */
     public static Record of(Counterexample cex, RecordedRun recording) {
         return of(cex.id() + ".cex", cex.title(), cex.steps(), recording);
     }
@@ -90,6 +91,7 @@ public final class Itf {
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             arguments.put(arg.name(), OpText.value(arg, arg.of(op)));
         }
+        // A Raced is an operation during which another CPU interferes. Its race becomes one more argument.
         if (op instanceof Raced raced) {
             arguments.put(Raced.ARGUMENT, raced.race().text());
         }
@@ -117,6 +119,7 @@ public final class Itf {
         if (value instanceof Collection<?> collection) {
             return collection.stream().map(Itf::toItf).toList();
         }
+        // An id is a record too, but is written as its name, such as "p0".
         if (!(value instanceof Record record) || value instanceof Id) {
             return ValueText.text(value);
         }

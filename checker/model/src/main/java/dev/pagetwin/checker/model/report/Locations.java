@@ -11,18 +11,19 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Says at which line of a counterexample file a result belongs. SARIF reports need that, so that a code review tool can
- * annotate the file.
+ * Finds the line of a counterexample file at which a test result should point. A report in the SARIF format includes
+ * that line, so that a code review tool can annotate the file.
  */
 public final class Locations {
 
     private Locations() {}
 
-    /** The failure in a file that pagetwin wrote, with the steps as its trace. */
+    /** Points at the failure in a file that pagetwin has just written. Each step gets its own line number too. */
     public static TestResult.Location of(Counterexample cex, String file) {
+        // The file lists the steps, one per line. Then come a separator line ("---") and a line like "diverge step 6".
         int failureLine = lineOf("diverge", cex);
-        // The file has one line for each step, and then one line before that of the failure.
-        int firstStepLine = failureLine - 1 - cex.allSteps().size();
+        int separatorLine = failureLine - 1;
+        int firstStepLine = separatorLine - cex.allSteps().size();
         List<TestResult.Step> trace = new ArrayList<>();
         for (int i = 0; i < cex.steps().size(); i++) {
             Counterexample.Step step = cex.steps().get(i);
@@ -33,24 +34,24 @@ public final class Locations {
         return new TestResult.Location(file, failureLine, rule(cex.divergence()), trace);
     }
 
-    /** A replayed file that the target failed. */
+    /** Points at line 1 of a file whose steps have failed in a replay. */
     public static TestResult.Location of(Divergence divergence, String file) {
         return new TestResult.Location(file, 1, rule(divergence), List.of());
     }
 
-    /** A file that cannot be read or no longer reproduces. */
+    /** Points at line 1 of a file that cannot be read, or no longer reproduces its failure. */
     public static TestResult.Location ofStaleFile(String file) {
         return new TestResult.Location(file, 1, Sarif.STALE, List.of());
     }
 
-    /** The id of the SARIF rule: the first broken property, or else the kind of failure, such as {@code Crash}. */
+    /** The id of the SARIF rule: the first broken invariant, or else the kind of failure, such as {@code Crash}. */
     private static String rule(Divergence divergence) {
         String failure = divergence.failure().name();
         String kind = failure.charAt(0) + failure.substring(1).toLowerCase(Locale.ROOT);
         return divergence.broken().isEmpty() ? kind : divergence.broken().get(0);
     }
 
-    /** The number of the first line that starts with this keyword. */
+    /** The number, from 1, of the first line of the file that starts with this word. Returns 1 if there is none. */
     private static int lineOf(String word, Counterexample cex) {
         List<String> lines = Counterexamples.print(cex).lines().toList();
         for (int i = 0; i < lines.size(); i++) {

@@ -14,14 +14,14 @@ import java.util.Optional;
  * about the order of the hardware events in one step, such as PTE writes and TLB flushes.
  *
  * <p>The kernel calls the design's <em>hooks</em>, and a hook causes events by calling <em>services</em> (methods of
- * the kernel). This class runs the monitor on the step's events up to each service call. The culprit is the call whose
- * last event turns the monitor from satisfied to broken.
+ * the kernel). To judge a service call, this class runs the monitor twice: on the step's events up to the end of that
+ * call, and on one event fewer. The call is the culprit if only the first run breaks the monitor.
  *
  * @param recording a replay of the failure, which must have the states before and after the failing step
  * @param failingStep the number of the step that has broken the monitor
  */
 record MonitorBreachSearch(Monitor monitor, RecordedRun recording, int failingStep) {
-    /** Limits the search for the call that breaks a monitor, which runs the monitor again for each call. */
+    /** The search gives up after this many service calls, because it runs the monitor again for each call. */
     private static final int MAX_CALLS_JUDGED = 2_000;
 
     /**
@@ -49,9 +49,9 @@ record MonitorBreachSearch(Monitor monitor, RecordedRun recording, int failingSt
 
     /**
      * Whether the service call with this index has caused a hardware event, such as a PTE write or a TLB flush. A
-     * call's {@code events()} is the number of events so far, so the call has caused an event if that number has grown.
-     * The first call of a hook has no earlier number to compare with. It is assumed to have caused an event if it is a
-     * write.
+     * call's {@code events()} is the number of events that the step had logged when the call returned. So a call has
+     * caused an event if its number is higher than that of the call before. The first call of a hook has no call before
+     * it, and is assumed to have caused an event if it is a write.
      */
     private static boolean hasCausedEvent(List<TracedCall> services, int index) {
         TracedCall service = services.get(index);
@@ -60,27 +60,24 @@ record MonitorBreachSearch(Monitor monitor, RecordedRun recording, int failingSt
                 : service.events() > services.get(index - 1).events();
     }
 
-    /**
-     * Whether the monitor holds after {@code events - 1} of the step's own events, and is broken after {@code events}
-     * of them. See {@link #isOwnEvent}.
-     */
-    private boolean startsToBreak(int events) {
-        return events > 0 && isBroken(events) && !isBroken(events - 1);
+    /** Whether the monitor holds before the code's event number {@code count}, and is broken after that event. */
+    private boolean startsToBreak(int count) {
+        return count > 0 && isBrokenAfter(count) && !isBrokenAfter(count - 1);
     }
 
     /**
-     * Runs the monitor on the failing step as if the step had ended after {@code ownEvents} of its own events. All
-     * other events are kept. Returns whether the monitor is then broken.
+     * Whether the monitor would be broken if the step's code had stopped after {@code count} events. Events that do not
+     * come from the step's code (see {@link #isCausedByCode}) are not counted, and are all kept.
      */
-    private boolean isBroken(int ownEvents) {
+    private boolean isBrokenAfter(int count) {
         List<HardwareEvent> events = new ArrayList<>();
-        int own = 0;
+        int counted = 0;
         for (HardwareEvent event : recording.snapshotAfter(failingStep).events()) {
-            if (!isOwnEvent(event)) {
+            if (!isCausedByCode(event)) {
                 events.add(event);
-            } else if (own < ownEvents) {
+            } else if (counted < count) {
                 events.add(event);
-                own++;
+                counted++;
             }
         }
         Checks checks = new Checks();
@@ -94,7 +91,7 @@ record MonitorBreachSearch(Monitor monitor, RecordedRun recording, int failingSt
      * ({@code Marked}), what a lockless reader on another CPU saw ({@code Held} and {@code ReadLockless}), and
      * descriptions of the final state ({@code EndedClean} and {@code BlockAfterStep}).
      */
-    private static boolean isOwnEvent(HardwareEvent event) {
+    private static boolean isCausedByCode(HardwareEvent event) {
         return !(event instanceof HardwareEvent.Marked
                 || event instanceof HardwareEvent.Held
                 || event instanceof HardwareEvent.ReadLockless

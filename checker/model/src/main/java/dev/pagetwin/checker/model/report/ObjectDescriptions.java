@@ -33,9 +33,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A description is a list of attributes, such as {@code ["VMA rw mte", "-> p0 rw tagged", "not pinned"]} for an
  * address. An object always has the same attributes in the same order, so two states can be compared attribute by
- * attribute. An id prints as its <em>symbol</em>, such as {@code p0} for page frame 0.
+ * attribute. Objects have short names: {@code A} is a process, {@code v0} an address, {@code p0} a page frame, and
+ * {@code s0} a swap slot. An id's {@code symbol()} and {@code toString()} both give this name.
  *
- * <p>The specification's record of what user space has stored is left out.
+ * <p>The specification also remembers what user space has stored, to check later reads. That is not described.
  */
 final class ObjectDescriptions {
     private final Map<TimelineKind.Key, List<String>> attributesByObject = new LinkedHashMap<>();
@@ -43,34 +44,35 @@ final class ObjectDescriptions {
     private ObjectDescriptions() {}
 
     /**
-     * The attributes of each object in the state of one side, specification or implementation. All states with the same
-     * bounds have the same keys, in the same order.
+     * The attributes of each object in the state of one side, which is the specification or the implementation. All
+     * states of the same machine size have the same keys, in the same order.
      */
     static Map<TimelineKind.Key, List<String>> describeObjects(RecordedRun.Side side) {
-        ObjectDescriptions cells = new ObjectDescriptions();
+        ObjectDescriptions descriptions = new ObjectDescriptions();
         Machine m = side.machine();
-        m.bounds().mmIds().forEach(mm -> cells.addProcess(m, mm));
-        m.pages().forEach((pfn, page) -> cells.addPage(m, pfn, page));
-        cells.addSlots(m);
-        cells.addSharedFile(m);
-        cells.addSwapDevices(m);
-        cells.addTagStorage(side.accounting());
-        return cells.attributesByObject;
+        m.bounds().mmIds().forEach(mm -> descriptions.addProcess(m, mm));
+        m.pages().forEach((pfn, page) -> descriptions.addPage(m, pfn, page));
+        descriptions.addSlots(m);
+        descriptions.addSharedFile(m);
+        descriptions.addSwapDevices(m);
+        descriptions.addTagStorage(side.accounting());
+        return descriptions.attributesByObject;
     }
 
     /**
-     * The reference counts by name. The counts follow from the rest of the state, so reports show them only if the two
-     * sides disagree.
+     * Describes each refcount, mapcount and swap count as an object of its own. The counts follow from the rest of the
+     * state, so reports show them only if the two sides disagree.
      */
     static Map<TimelineKind.Key, List<String>> describeCounters(RecordedRun.Side side) {
-        ObjectDescriptions cells = new ObjectDescriptions();
+        ObjectDescriptions descriptions = new ObjectDescriptions();
         Accounting accounting = side.accounting();
-        accounting.references().forEach((pfn, count) -> cells.addCounter(pfn, "refcount", count));
-        accounting.mappings().forEach((pfn, count) -> cells.addCounter(pfn, "mapcount", count));
-        accounting.users().forEach((slot, count) -> cells.addCounter(slot, "swap count", count));
-        return cells.attributesByObject;
+        accounting.references().forEach((pfn, count) -> descriptions.addCounter(pfn, "refcount", count));
+        accounting.mappings().forEach((pfn, count) -> descriptions.addCounter(pfn, "mapcount", count));
+        accounting.users().forEach((slot, count) -> descriptions.addCounter(slot, "swap count", count));
+        return descriptions.attributesByObject;
     }
 
+    /** Adds an object. Its key holds its kind, its name, and the ids that occur in the name. */
     private void put(TimelineKind.Key object, String... attributes) {
         attributesByObject.put(object, List.of(attributes));
     }
@@ -79,7 +81,7 @@ final class ObjectDescriptions {
         put(TimelineKind.COUNTER.key(id + " " + counter, id), String.valueOf(count));
     }
 
-    /** Adds a process, its call in progress, and each of its addresses. The process need not exist in this state. */
+    /** Adds a process, its system call in progress, and each of its addresses. The process need not exist. */
     private void addProcess(Machine m, MmId id) {
         Mm mm = m.mms().get(id);
         put(TimelineKind.MM.key(id.symbol()), mm == null ? "does not exist" : "exists");
@@ -127,6 +129,7 @@ final class ObjectDescriptions {
         });
     }
 
+    /** Adds each page of the model's only shmem file. */
     private void addSharedFile(Machine m) {
         for (Offset offset : m.bounds().offsetIds()) {
             FileEntry entry = m.file().entries().get(offset);
@@ -142,7 +145,7 @@ final class ObjectDescriptions {
         });
     }
 
-    /** Adds each block of dynamic tag storage, and the tag storage that has leaked. */
+    /** Adds each block of dynamic tag storage (RAM that holds either tags or data), and any storage that has leaked. */
     private void addTagStorage(Accounting accounting) {
         // The users of a block of tag storage are the pages whose tags it holds.
         accounting.storageUsers().forEach((block, users) -> {
@@ -207,7 +210,7 @@ final class ObjectDescriptions {
         if (pin == null) {
             return "not pinned";
         }
-        // A pin is no longer placed once its address has been unmapped or moved.
+        // placed() is false if the pinned address has since been unmapped or moved. The page is then "elsewhere".
         return "pinned " + pin.page() + (pin.write() ? " rw" : " ro") + (pin.placed() ? "" : " elsewhere");
     }
 
@@ -240,7 +243,7 @@ final class ObjectDescriptions {
             // The destination is allocated, but nothing was copied yet.
             return "to be copied to " + to.page();
         }
-        // After the copy, the destination replaces the source, which is then called moved.
+        // The data has been copied. moved() says whether the destination has also replaced the source already.
         return (to.moved() ? "moved to " : "copied to ") + to.page();
     }
 

@@ -7,11 +7,12 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The timeline of one object, such as a PTE, page or swap slot.
+ * The history of one object, such as a PTE, page or swap slot, in a failure's report: the steps that have changed the
+ * object, and how. The object's state is a list of attributes in words, such as "dirty" and "locked".
  *
  * @param kind the type of object
- * @param name its name, such as {@code A v0}
- * @param symbols the pages, addresses and slots that the name has, such as {@code v0}
+ * @param name its name, such as {@code A v0} for the PTE of process A at virtual page 0
+ * @param symbols the pages, addresses and slots that occur in the name, such as {@code v0}
  * @param changes its changes in step order; at least one
  */
 public record ObjectTimeline(TimelineKind kind, String name, List<String> symbols, List<Change> changes) {
@@ -27,14 +28,14 @@ public record ObjectTimeline(TimelineKind kind, String name, List<String> symbol
         return changes.get(changes.size() - 1).step();
     }
 
-    /** The timeline of these steps alone, if the object changes in any. */
+    /** A timeline with only the changes in these steps. Empty if none of the steps has changed the object. */
     Optional<ObjectTimeline> restrictedToSteps(List<Integer> steps) {
         List<Change> kept =
                 changes.stream().filter(change -> steps.contains(change.step())).toList();
         return kept.isEmpty() ? Optional.empty() : Optional.of(new ObjectTimeline(kind, name, symbols, kept));
     }
 
-    /** All attributes of the object, before and after a step that has changed some. */
+    /** A step that has changed the object. Both lists have all attributes of the object, in the same order. */
     public record Change(int step, List<Attribute> before, List<Attribute> after) {
         /** The attributes that changed, as one line. */
         String text() {

@@ -17,9 +17,10 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds an {@link ObjectTimeline} for each object that changes during a recorded run. It describes the state after
- * each step in words (see {@link ObjectDescriptions}), and notes each step that changes an object's description.
- * As text, the timeline of a swap slot may read:
+ * Builds the timelines of a failure's report. An {@link ObjectTimeline} lists the steps that have changed one object,
+ * such as a PTE, page or swap slot. This class describes every object in words after each step (see
+ * {@link ObjectDescriptions}), and notes where a description changes. For example, if swap slot 0 is allocated in step
+ * 3 and freed in step 9, its timeline reads:
  *
  * <pre>
  * s0  3: in-use   9: free
@@ -35,9 +36,11 @@ public final class ObjectTimelines {
     private final List<ObjectTimeline> timelines = new ArrayList<>();
 
     /**
-     * The attributes of one object in one state.
+     * The attributes of one object in one state, in the specification and in the implementation. If only the
+     * implementation has the object, its attributes go in {@code spec}, because there is no difference to show.
      *
-     * @param impl null if the implementation's state is the same or cannot be read, or if the object has only one side
+     * @param impl null if there is nothing to compare, because the implementation's state is the same as the
+     *     specification's or cannot be read, or because only the implementation has the object
      */
     private record BothSides(List<String> spec, @Nullable List<String> impl) {
         List<Attribute> attributes() {
@@ -59,7 +62,7 @@ public final class ObjectTimelines {
         this.snapshots = recording.snapshots();
     }
 
-    /** The timelines of all objects that changed. Reference counts are included only on a mismatch. */
+    /** The timelines of all objects that changed. A reference count is included only if the two sides ever differ. */
     public static List<ObjectTimeline> ofChangedObjects(RecordedRun recording) {
         ObjectTimelines builder = new ObjectTimelines(recording);
         builder.addTimelines(ObjectTimelines::commonObjects, /* onlyIfSidesDiffer= */ false);
@@ -71,13 +74,13 @@ public final class ObjectTimelines {
     }
 
     /**
-     * Keeps at most {@code limit} timelines, in their original order. The priorities are:
+     * Keeps the {@code limit} most relevant timelines, in their original order. The criteria, in order, prefer:
      *
      * <ol>
      *   <li>timelines of objects that the failure is about;
      *   <li>timelines in which specification and implementation differ;
-     *   <li>timelines that summarise many pages;
-     *   <li>timelines with a late change.
+     *   <li>timelines that cover many pages, such as that of a contpte block;
+     *   <li>timelines whose last change is later.
      * </ol>
      */
     public static List<ObjectTimeline> mostRelevant(List<ObjectTimeline> timelines, ReportFocus focus, int limit) {
@@ -107,7 +110,7 @@ public final class ObjectTimelines {
     /** The changes in the steps that matter, as lines of at most {@value Wrap#WIDTH} characters. */
     static List<String> lines(RecordedRun recording) {
         List<ObjectTimeline> changed = ofChangedObjects(recording);
-        // The focus is the part of a long run that the report shows. Keep only the changes in its steps.
+        // Of a long run, the report shows only the steps that have to do with the failure. focus() lists these steps.
         List<ObjectTimeline> inFocus = changed.stream()
                 .flatMap(
                         timeline -> timeline.restrictedToSteps(recording.focus().steps()).stream())
@@ -124,7 +127,7 @@ public final class ObjectTimelines {
             List<String> changes = timeline.changes().stream()
                     .map(change -> change.step() + ": " + change.text())
                     .toList();
-            lines.addAll(Wrap.pieces(prefix, changes, "   "));
+            lines.addAll(Wrap.pieces(prefix, changes, /* gap= */ "   "));
         }
         String leftOut = describeOmissions(recording, changed.size() - timelines.size());
         if (!leftOut.isEmpty()) {
@@ -136,17 +139,17 @@ public final class ObjectTimelines {
     /**
      * Adds a timeline for each object that changes.
      *
-     * @param view describes some kinds of objects in a state
+     * @param describer describes the objects of some kinds, in the state after one step
      * @param onlyIfSidesDiffer whether to leave out the objects on which specification and implementation always agree
      */
     private void addTimelines(
-            Function<RecordedRun.StepSnapshot, Map<TimelineKind.Key, BothSides>> view, boolean onlyIfSidesDiffer) {
-        Map<TimelineKind.Key, BothSides> latest = view.apply(snapshots.get(0));
+            Function<RecordedRun.StepSnapshot, Map<TimelineKind.Key, BothSides>> describer, boolean onlyIfSidesDiffer) {
+        Map<TimelineKind.Key, BothSides> latest = describer.apply(snapshots.get(0));
         Map<TimelineKind.Key, List<Change>> changesByObject = new LinkedHashMap<>();
         latest.keySet().forEach(object -> changesByObject.put(object, new ArrayList<>()));
         Set<TimelineKind.Key> everDiffering = new HashSet<>();
         for (RecordedRun.StepSnapshot snapshot : snapshots.subList(1, snapshots.size())) {
-            view.apply(snapshot).forEach((object, now) -> {
+            describer.apply(snapshot).forEach((object, now) -> {
                 BothSides before = latest.getOrDefault(object, now);
                 // The first test is only a cheap shortcut for the second.
                 if (!before.equals(now) && !before.attributes().equals(now.attributes())) {
@@ -162,7 +165,8 @@ public final class ObjectTimelines {
             });
         }
         changesByObject.forEach((object, changes) -> {
-            if (!changes.isEmpty() && (!onlyIfSidesDiffer || everDiffering.contains(object))) {
+            boolean isWanted = !onlyIfSidesDiffer || everDiffering.contains(object);
+            if (isWanted && !changes.isEmpty()) {
                 timelines.add(new ObjectTimeline(object.kind(), object.name(), object.symbols(), List.copyOf(changes)));
             }
         });
@@ -178,12 +182,13 @@ public final class ObjectTimelines {
     }
 
     private static Map<TimelineKind.Key, BothSides> describeBothSides(
-            RecordedRun.StepSnapshot snapshot, Function<RecordedRun.Side, Map<TimelineKind.Key, List<String>>> view) {
+            RecordedRun.StepSnapshot snapshot,
+            Function<RecordedRun.Side, Map<TimelineKind.Key, List<String>>> describer) {
         RecordedRun.Side implSide = snapshot.impl();
-        Map<TimelineKind.Key, List<String>> spec = view.apply(snapshot.spec());
-        // The implementation's side is not described if it is unreadable, or the same object as the specification's.
+        Map<TimelineKind.Key, List<String>> spec = describer.apply(snapshot.spec());
+        // implSide is null if it could not be read. If both sides are equal, the snapshot holds one instance for both.
         Map<TimelineKind.Key, List<String>> impl =
-                implSide == null || implSide == snapshot.spec() ? Map.of() : view.apply(implSide);
+                implSide == null || implSide == snapshot.spec() ? Map.of() : describer.apply(implSide);
         Map<TimelineKind.Key, BothSides> objects = new LinkedHashMap<>();
         spec.forEach((object, attributes) -> objects.put(object, new BothSides(attributes, impl.get(object))));
         return objects;

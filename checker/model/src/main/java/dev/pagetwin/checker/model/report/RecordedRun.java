@@ -23,16 +23,17 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A replay of some steps, with all that a report may show of it: the states of specification and implementation, and
- * the calls of a user's design. A search records none of this, so a failure is run once more for its report.
+ * A recording of a run, with everything that a report may show: the states of specification and implementation, and
+ * the calls of a user's design (the implementation under test). A search records none of this, so a failing run is
+ * replayed for its report.
  *
  * @param snapshots the states at boot and after each step; for a large run, only after the last steps
  * @param divergence the failure, or null if the replay passed
- * @param focus the steps and objects that the report shows
- * @param calls the design's hook calls, by step number. For the steps before the first snapshot, calls are recorded
- *     only if the step is in {@code focus}
- * @param progressCheckSteps the further steps that show that a user's design gets stuck or leaks after the last step;
- *     otherwise empty
+ * @param focus the steps that the report shows, and the pages, addresses and slots that the failure is about
+ * @param calls the calls of the design's methods, by step number. A step before the first snapshot has an entry only if
+ *     it is in {@code focus}
+ * @param progressCheckSteps if a user's design would deadlock or leak after the last step, the further steps that show
+ *     this; otherwise empty
  */
 public record RecordedRun(
         List<StepSnapshot> snapshots,
@@ -48,21 +49,21 @@ public record RecordedRun(
      *
      * @param step the step number; 0 is boot
      * @param spec the specification's state
-     * @param impl the implementation's state, or null if unreadable
-     * @param implOnly implementation-only state; empty if unreadable
-     * @param events the hardware events of the step
+     * @param impl the implementation's state, or null if reading it has thrown
+     * @param implOnly the state that the specification lacks; empty if reading it has thrown
+     * @param events the hardware events of the step, such as PTE writes and TLB flushes
      */
     public record StepSnapshot(
             int step, Side spec, @Nullable Side impl, ImplOnlyState implOnly, List<HardwareEvent> events) {}
 
-    /** A state and its reference counts. */
+    /** The state of one side, specification or implementation, with its reference counts. */
     public record Side(Machine machine, Accounting accounting) {}
 
     /**
-     * Implementation-only state.
+     * The state that only the implementation has.
      *
-     * @param savedTags each swap slot's saved tags as text; empty if it has none
-     * @param rawPtes the raw non-empty PTEs, keyed by mm and virtual page
+     * @param savedTags for each swap slot, its saved tags as text, or "" if it has none
+     * @param rawPtes the bits of each non-empty PTE, by process and virtual page, such as "A v0"
      */
     public record ImplOnlyState(List<String> savedTags, Map<String, Long> rawPtes) {}
 
@@ -70,11 +71,9 @@ public record RecordedRun(
     public static RecordedRun of(Counterexample cex, Design design) {
         List<Op> ops = cex.ops();
         ReportFocus focus = ReportFocus.ofFailure(cex.bounds(), design, ops, cex.divergence());
-        return replay(
-                new TracedTwin(cex.bounds(), design, cex.compare()),
-                ops,
-                focus,
-                ops.size() - ReplayCost.stepsWithStates(cex));
+        // The states of a large machine are big, so a report may have room only for those of the last steps.
+        int firstRecordedStep = ops.size() - ReplayCost.stepsWithStates(cex);
+        return replay(new TracedTwin(cex.bounds(), design, cex.compare()), ops, focus, firstRecordedStep);
     }
 
     /** Runs the operations on the design, up to the first divergence, and records every state. */
@@ -106,10 +105,15 @@ public record RecordedRun(
         return new RecordedRun(snapshots, other, focus, calls, progressCheckSteps);
     }
 
-    /** Runs the steps up to the first failure, and keeps the states from step {@code firstRecordedStep} on. */
+    /**
+     * Runs the steps up to the first failure, and keeps the states from step {@code firstRecordedStep} on.
+     *
+     * @param traced runs each step on the specification and the design, and records the design's calls
+     */
     private static RecordedRun replay(TracedTwin traced, List<Op> ops, ReportFocus focus, int firstRecordedStep) {
         List<StepSnapshot> snapshots = new ArrayList<>();
         Map<Integer, TracedStep> calls = new HashMap<>();
+        // The number of steps taken so far. Steps are numbered from 1, so this is also the number of the latest step.
         int step = 0;
         while (step < ops.size() && traced.divergence() == null) {
             if (step >= firstRecordedStep) {
@@ -123,7 +127,7 @@ public record RecordedRun(
                 // For the last step, also record the calls by which the checker inspects the design afterwards.
                 level = CallTracer.Level.QUERIES;
             }
-            TracedStep stepCalls = traced.step(op, ops.size(), level);
+            TracedStep stepCalls = traced.step(op, /* length= */ ops.size(), level);
             if (!stepCalls.equals(TracedStep.EMPTY)) {
                 calls.put(step, stepCalls);
             }

@@ -19,21 +19,22 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Draws random bulk calls. A bulk call is a whole system call on a range of pages, taken as one step. The draws also
- * include mmap and swapon, which make room for more bulk calls.
+ * Draws random bulk calls for the test scripts of this package. A bulk call is a whole system call on a range of pages,
+ * taken as one step. This class also draws mmap and swapon, because later bulk calls need mappings and swap space.
  *
+ * @param bounds the size of the simulated machine
  * @param places the values from which the arguments are drawn
  */
 record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random) {
-    /** How often the arguments of a call without effect are drawn again. */
+    /** If a call would have no effect, its arguments are drawn again, at most this many times. */
     private static final int REDRAWS = 12;
 
-    /** One in so many ranges gets a random extra length, so that it may end beyond the address space. */
+    /** One in so many ranges is made much longer, so that it may end beyond the address space. */
     private static final int OVERLONG_ONE_IN = 12;
 
     /**
-     * The processes that call, and the numbers at which ranges begin and end. A value may be listed twice to make it
-     * likelier.
+     * The candidates for the arguments of a call: the calling processes, the addresses at which a range begins or ends,
+     * and the first page frame or swap slot to use. A value may be listed several times to make it likelier.
      */
     record ArgumentPool(List<MmId> mms, List<Integer> addresses, List<Integer> frames, List<Integer> slots) {
         /** All processes, addresses, frames and slots, each with a preference for number 0. */
@@ -45,7 +46,7 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random)
                     mostlyFirst(bounds.slots()));
         }
 
-        /** The numbers below {@code count}, with 0 repeated so that it is at least a third of the list. */
+        /** The numbers below {@code count}, with extra zeroes. For 4, the list is [0, 0, 0, 0, 1, 2, 3]. */
         private static List<Integer> mostlyFirst(int count) {
             int extraZeroes = count / 2 + 1;
             List<Integer> numbers = new ArrayList<>(Collections.nCopies(extraZeroes, 0));
@@ -83,7 +84,7 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random)
         }
     }
 
-    /** Draws a swap configuration: when tags are saved, the slot cache, the kind of device, and scrubbing. */
+    /** Draws a swap configuration. With {@code scrub}, every zeroed page also gets zero tags. */
     static Profile randomSwapProfile(RandomNumbers random) {
         return new Profile(
                 random.oneIn(5) ? Profile.SaveAt.UNMAP : Profile.SaveAt.WRITEBACK,
@@ -93,8 +94,8 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random)
     }
 
     /**
-     * Draws a call of a random kind. Most arguments would leave the machine unchanged, so five times in six they are
-     * drawn again until the call has an effect.
+     * Draws a call of a random kind. Most random arguments give a call that changes nothing. So the arguments are
+     * usually drawn again until the call has an effect. One call in six keeps its first arguments regardless.
      */
     Op drawCall(Machine m) {
         Kind kind = random.pick(Kind.WEIGHTED);
@@ -107,6 +108,7 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random)
     }
 
     private static boolean hasNoEffect(Op call, Machine m) {
+        // A Machine is an immutable state. A call without effect returns the same object.
         return call.apply(m).machine() == m;
     }
 
@@ -115,14 +117,18 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random)
         int from = random.pick(places.addresses);
         int to = random.pick(places.addresses);
         Va va = Va.of(Math.min(from, to));
-        // Now and then the range ends beyond the address space.
-        int extra = random.nextInt(random.oneIn(OVERLONG_ONE_IN) ? bounds.vas() : 2);
-        int len = Math.min(bounds.vas(), Math.max(1, Math.abs(to - from) + extra));
+        // Usually add 0 or 1 page to the range, and now and then up to a whole address space.
+        int extraPagesLimit = random.oneIn(OVERLONG_ONE_IN) ? bounds.vas() : 2;
+        int extraPages = random.nextInt(extraPagesLimit);
+        int len = Math.min(bounds.vas(), Math.max(1, Math.abs(to - from) + extraPages));
         Pfn page = Pfn.of(random.pick(places.frames));
         return switch (kind) {
             case FORK -> new Bulk.Fork(mm, processOtherThan(mm));
-            case EXIT ->
-                new Bulk.Exit(random.pick(places.mms.stream().distinct().toList()));
+            case EXIT -> {
+                // The duplicates are dropped, so that all processes are equally likely to exit.
+                List<MmId> processes = places.mms.stream().distinct().toList();
+                yield new Bulk.Exit(random.pick(processes));
+            }
             case MMAP -> new Mmap(mm, va, len, Prot.RW, /* mte= */ random.nextBoolean());
             case MUNMAP -> new Bulk.Munmap(mm, va, len);
             case MPROTECT ->
@@ -132,11 +138,15 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random)
                         len,
                         random.pick(List.of(Prot.RW, Prot.RW, Prot.RO, Prot.NONE)),
                         /* mte= */ random.nextBoolean());
-            // A long range nearly always overlaps its destination, so half of the moves have at most 4 pages.
+            // A long range nearly always overlaps its destination, so half of the mremaps have at most 4 pages.
             case MREMAP -> random.nextBoolean() ? mremap(mm, va, len) : mremap(mm, Va.of(from), 1 + random.nextInt(4));
-            case POPULATE -> new Bulk.Populate(mm, va, len, page, random.nextInt(bounds.data()));
-            case SET_TAGS ->
-                new Bulk.SetTags(mm, va, len, random.nextLogUniform(bounds.granules()), random.nextInt(bounds.tags()));
+            case POPULATE -> new Bulk.Populate(mm, va, len, page, /* data= */ random.nextInt(bounds.data()));
+            case SET_TAGS -> {
+                // The tags imitate a heap, in which each object has one tag.
+                int objectsPerPage = random.nextLogUniform(bounds.granules());
+                int highestTag = random.nextInt(bounds.tags());
+                yield new Bulk.SetTags(mm, va, len, objectsPerPage, highestTag);
+            }
             case SWAP_OUT -> new Bulk.SwapOut(mm, va, len, SlotId.of(random.pick(places.slots) % bounds.slots()));
             case SWAP_IN -> new Bulk.SwapIn(mm, va, len, page);
             case SWAPOFF -> new Bulk.Swapoff(random.pick(bounds.deviceIds()), page);
@@ -150,7 +160,7 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random)
         return random.pick(others);
     }
 
-    /** An mremap that shrinks the range, keeps its size or adds a page. One in six names no destination. */
+    /** An mremap that shrinks the range, keeps its size or adds a page. One in six resizes the range in place. */
     private Op mremap(MmId mm, Va va, int len) {
         boolean mayShrink = random.oneIn(3);
         int newSize = mayShrink ? 1 + random.nextInt(len) : len + random.nextInt(2);

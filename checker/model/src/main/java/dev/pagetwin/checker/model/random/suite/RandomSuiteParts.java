@@ -29,47 +29,53 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Lists the runs of each {@link SuitePart} that consists mainly of runs from random searches. Each method adds the runs
- * of the part with the same name.
+ * Lists the random runs of the implementation's test suite. The suite is divided into {@link SuitePart}s, and each
+ * non-private method here adds the runs of the part with the same name.
  *
- * <p>A <em>design</em> is an implementation under test, and a <em>preset</em> is a machine size with a set of allowed
- * operations. {@link Compare#STATE} demands the specification's own states. {@link Compare#REFINEMENT} lets a design
- * make other choices, as long as they are safe. A {@link RunSchedule} plans the runs of one search. A <em>stress
- * run</em> is a long run on a large machine.
+ * <p>A run takes random steps on the specification and on a <em>design</em> (an implementation under test). With
+ * {@link Compare#STATE}, their states must be equal after each step. With {@link Compare#REFINEMENT}, the design may
+ * make other choices, as long as they are safe. A <em>preset</em> is a machine size with a set of allowed operations.
+ *
+ * <p>A {@link RunSchedule} is an endless series of runs for one design. The series starts with <em>replays</em> of the
+ * steps that expose known bugs. It goes on with short runs on small machines, and a few long <em>stress runs</em> on
+ * large machines. {@code addFirstRuns} takes the start of the series. {@code addReplaysAndSample} takes all replays,
+ * some short runs, and any stress runs that it is given.
  */
 final class RandomSuiteParts {
     private static final Predicate<Preset> EVERY_PRESET = preset -> true;
     private static final Predicate<Preset> SWAPS = Preset::swapsOut;
-    private static final Predicate<Preset> HAS_CONTPTE =
-            preset -> preset.bounds().cont() > 1;
+    private static final Predicate<Preset> HAS_CONTPTE = preset -> ptesPerBlock(preset.bounds()) > 1;
     private static final Predicate<Preset> HAS_TAG_STORAGE =
             preset -> !preset.bounds().regions().isEmpty();
 
     /** Selects the presets for ADI, the memory tagging of SPARC. */
     private static final Predicate<Preset> IS_SPARC = preset -> preset.name().contains("adi");
 
-    /** Selects three stress machines: one with many slots, one with 64 KB pages, and one with two swap devices. */
+    /** Selects three stress runs: with many swap slots, with 64 KB pages (4096 granules), and with two swap devices. */
     private static final List<Predicate<Bounds>> SWAP_STRESS_RUNS = List.of(
             bounds -> bounds.slots() == 4096 && bounds.mms() > 1,
             bounds -> bounds.granules() == 4096,
             bounds -> bounds.devices() > 1);
 
-    /** Selects two stress machines: one whose folios are one contpte block, and one whose folios are several. */
+    /** Selects two stress runs. In the first, a folio fills one contpte block. In the second, it spans several. */
     private static final List<Predicate<Bounds>> CONTPTE_STRESS_RUNS = List.of(
-            bounds -> bounds.cont() == 32 && folioPages(bounds) == bounds.cont(),
-            bounds -> bounds.cont() > 1 && folioPages(bounds) > bounds.cont());
+            bounds -> ptesPerBlock(bounds) == 32 && folioPages(bounds) == ptesPerBlock(bounds),
+            bounds -> ptesPerBlock(bounds) > 1 && folioPages(bounds) > ptesPerBlock(bounds));
 
     /** The built-in designs that differ from the reference only in how they store saved tags. */
     static final List<Design> STORES = List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED, StoreDesign.SPILLED);
 
     private RandomSuiteParts() {}
 
+    /** Tests the reference implementation in all presets. */
     static void coreMm(SuiteRuns runs) {
-        RunSchedule schedule =
-                new RunSchedule(Reference.MTE, Compare.STATE, Presets.forRandomTests(), SeededBugRun.committed());
+        List<Preset> presets = Presets.forRandomTests();
+        List<SeededBugRun> knownBugs = SeededBugRun.committed();
+        RunSchedule schedule = new RunSchedule(Reference.MTE, Compare.STATE, presets, knownBugs);
         runs.addFirstRuns(schedule, /* count= */ 4_000);
         List<Preset> presetsWithUniqueOperation = presetsWithUniqueOperation();
-        runs.addFirstRuns(schedule.onlyFromBootIn(presetsWithUniqueOperation), 50 * presetsWithUniqueOperation.size());
+        RunSchedule withoutReplays = schedule.onlyFromBootIn(presetsWithUniqueOperation);
+        runs.addFirstRuns(withoutReplays, /* count= */ 50 * presetsWithUniqueOperation.size());
     }
 
     /**
@@ -88,22 +94,20 @@ final class RandomSuiteParts {
                 .toList();
     }
 
+    /** Tests the built-in designs that save a page's tags while the page is in swap. */
     static void tagStores(SuiteRuns runs) {
         for (Design store : STORES) {
-            runs.addReplaysAndSample(comparingFullState(store, SWAPS), /* count= */ 40, SWAP_STRESS_RUNS);
+            runs.addReplaysAndSample(comparingFullState(store, SWAPS), /* shortRuns= */ 40, SWAP_STRESS_RUNS);
         }
-        // These designs write tags to swap with the data, store a uniform page without an allocation, or restore tags
-        // in the swap cache. They may differ from the reference, so they are compared by refinement.
+        // WITH_DATA writes the tags to swap with the data. INLINE allocates nothing for a page that has the same tag
+        // throughout. CACHED restores tags in the swap cache. So their states may differ from the specification's.
         for (Design design : List.of(StoreDesign.WITH_DATA, StoreDesign.INLINE, Mte2020Design.CACHED)) {
-            runs.addReplaysAndSample(
-                    RunSchedule.forPresetsMatching(design, Compare.REFINEMENT, SWAPS), /* count= */ 30);
+            runs.addReplaysAndSample(allowingSafeChoices(design, SWAPS), /* shortRuns= */ 30);
         }
-        runs.addReplaysAndSample(
-                RunSchedule.forPresetsMatching(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), /* count= */ 200);
-        runs.addReplaysAndSample(
-                RunSchedule.forPresetsMatching(AdiDesign.REPAIRED, Compare.REFINEMENT, SWAPS), /* count= */ 60);
-        // The MTE swap patch series of 2020, with its fixes, is correct only for the kernel of its time, which frees a
-        // swap slot after it has set the PTE. So it runs only in these presets.
+        runs.addReplaysAndSample(allowingSafeChoices(AdiDesign.REPAIRED, IS_SPARC), /* shortRuns= */ 200);
+        runs.addReplaysAndSample(allowingSafeChoices(AdiDesign.REPAIRED, SWAPS), /* shortRuns= */ 60);
+        // The MTE swap patches of 2020, even with their fixes, rely on the kernel of that time, which frees a swap slot
+        // only after it has set the PTE. So they run only in these presets.
         List<Preset> presetsOf2020 = Stream.of("tiny-swap", "swap+fork+migration@linux-5.10", "swapoff+shmem")
                 .map(Presets::get)
                 .toList();
@@ -118,14 +122,15 @@ final class RandomSuiteParts {
      */
     static void contpte(SuiteRuns runs) {
         runs.addReplaysAndSample(
-                comparingFullState(ContpteDesign.MERGED, HAS_CONTPTE), /* count= */ 300, CONTPTE_STRESS_RUNS);
-        runs.addReplaysAndSample(comparingFullState(ContpteDesign.BBML3, HAS_CONTPTE), /* count= */ 75);
-        runs.addReplaysAndSample(comparingFullState(ContpteDesign.PER_PAGE, HAS_CONTPTE), /* count= */ 36);
+                comparingFullState(ContpteDesign.MERGED, HAS_CONTPTE), /* shortRuns= */ 300, CONTPTE_STRESS_RUNS);
+        runs.addReplaysAndSample(comparingFullState(ContpteDesign.BBML3, HAS_CONTPTE), /* shortRuns= */ 75);
+        runs.addReplaysAndSample(comparingFullState(ContpteDesign.PER_PAGE, HAS_CONTPTE), /* shortRuns= */ 36);
     }
 
     /**
-     * Tests a region that begins at frame 2, blocks of three pages, folios that lie in two regions, and each
-     * {@link Claim} policy, which says when a page is given its tag storage.
+     * Tests unusual layouts of dynamic tag storage, which is RAM that holds either tags or data. A {@link Region} has
+     * data pages ({@code mem}) and the pages for their tags. Each tag page serves {@code ratio} data pages, and tag
+     * pages are reserved in blocks. The {@link Claim} policy says when a block is reserved for tags.
      */
     static void tagStorage(SuiteRuns runs) {
         Region fromFrameTwo = new Region(
@@ -142,6 +147,7 @@ final class RandomSuiteParts {
                 /* tagPages= */ 6,
                 /* blockPages= */ 3,
                 /* ratio= */ 2);
+        // These two regions meet at frame 6, so a folio of frames 4 to 7 lies in both.
         Region lowerOfTwo = new Region(
                 /* memStart= */ 0,
                 /* memPages= */ 6,
@@ -173,7 +179,7 @@ final class RandomSuiteParts {
                 new RunSchedule(Reference.MTE, Compare.STATE, layouts, /* bugRuns= */ List.of()), /* count= */ 100);
     }
 
-    /** A small machine with these regions of dynamic tag storage, and this policy for when a page gets its storage. */
+    /** A small machine with these regions and this policy. It has folios of up to 4 pages, and 2 pages of shmem. */
     private static Preset layout(Claim claim, Region... regions) {
         Bounds bounds = new Bounds(
                 /* mms= */ 2,
@@ -188,55 +194,54 @@ final class RandomSuiteParts {
                 "tag-layout", bounds.withOrder(2).withOffsets(2).withRegions(List.of(regions)));
     }
 
+    /** Tests the code that calls a design's <em>hooks</em> (its methods), with correct sample designs. */
     static void hookAdapters(SuiteRuns runs) {
-        // Each class of hooks here is a correct sample design. BufferHooks saves tags in kernel buffers.
+        // BufferHooks saves tags in kernel buffers.
         Design buffers = loadHooks(BufferHooks.class);
-        runs.addReplaysAndSample(
-                RunSchedule.forPresetsMatching(buffers, Compare.REFINEMENT, EVERY_PRESET), /* count= */ 40);
+        runs.addReplaysAndSample(allowingSafeChoices(buffers, EVERY_PRESET), /* shortRuns= */ 40);
+        // The script BulkMix alternates random steps with whole system calls on ranges of pages.
         runs.addScriptedRuns("bulk-mix", buffers, /* count= */ 30, BulkMix::machine, BulkMix::run);
         // FoldingHooks implements contpte, and MteScrubbing zeroes the tags of every zeroed page.
-        runs.addReplaysAndSample(
-                RunSchedule.forPresetsMatching(loadHooks(FoldingHooks.class), Compare.REFINEMENT, HAS_CONTPTE),
-                /* count= */ 60);
-        runs.addReplaysAndSample(
-                RunSchedule.forPresetsMatching(loadHooks(MteScrubbing.class), Compare.REFINEMENT, SWAPS),
-                /* count= */ 10);
-        // The last two designs manage tag storage. The eager design releases a block with its last page, and the lazy
-        // design keeps the block until data needs it.
-        runs.addReplaysAndSample(
-                RunSchedule.forPresetsMatching(loadHooks(EagerBlockHooks.class), Compare.STATE, HAS_TAG_STORAGE),
-                /* count= */ 30);
+        runs.addReplaysAndSample(allowingSafeChoices(loadHooks(FoldingHooks.class), HAS_CONTPTE), /* shortRuns= */ 60);
+        runs.addReplaysAndSample(allowingSafeChoices(loadHooks(MteScrubbing.class), SWAPS), /* shortRuns= */ 10);
+        // The last two designs manage tag storage. The eager design releases a block as soon as no page has its tags
+        // there. The lazy design keeps the block until the memory is needed for data.
+        Design eagerBlocks = loadHooks(EagerBlockHooks.class);
+        runs.addReplaysAndSample(comparingFullState(eagerBlocks, HAS_TAG_STORAGE), /* shortRuns= */ 30);
         Design lazyBlocks = loadHooks(LazyBlockHooks.class);
-        runs.addRunsWithSnapshots(
-                RunSchedule.forPresetsMatching(lazyBlocks, Compare.REFINEMENT, HAS_TAG_STORAGE), /* count= */ 80);
-        // Compare.PROGRESS checks after each step that all memory can be freed. Only that check reclaims all unused
-        // blocks of tag storage at once, so it needs a few runs too.
+        runs.addRunsWithSnapshots(allowingSafeChoices(lazyBlocks, HAS_TAG_STORAGE), /* count= */ 80);
+        // Compare.PROGRESS checks after each step that all memory can be freed. No other check makes the lazy design
+        // release all its unused blocks at once, so add a few such runs.
         runs.addFirstRuns(
                 RunSchedule.forPresetsMatching(lazyBlocks, Compare.PROGRESS, HAS_TAG_STORAGE), /* count= */ 4);
     }
 
+    /** Tests that the implementation calls every hook, and with the right arguments. */
     static void hookCalls(SuiteRuns runs) {
         // TrackingHooks keeps a copy of the state, which it updates only from the arguments of its hooks. A missing
         // call or a wrong argument makes that copy differ from the specification.
         Design tracking = loadHooks(TrackingHooks.class);
-        runs.addReplaysAndSample(
-                RunSchedule.forPresetsMatching(tracking, Compare.REFINEMENT, EVERY_PRESET), /* count= */ 200);
+        runs.addReplaysAndSample(allowingSafeChoices(tracking, EVERY_PRESET), /* shortRuns= */ 200);
         runs.addScriptedRuns("large-folios", tracking, /* count= */ 40, LargeFolioMix::machine, LargeFolioMix::run);
         runs.addScriptedRuns("bulk-mix", tracking, /* count= */ 60, BulkMix::machine, BulkMix::run);
         runs.addScriptedRuns("bulk-edges", tracking, /* count= */ 10, BulkEdges::machine, BulkEdges::run);
     }
 
+    /** Tests that each design's state can be saved and restored during a run. BulkMix takes such snapshots itself. */
     static void snapshots(SuiteRuns runs) {
         runs.addRunsWithSnapshots(comparingFullState(Reference.MTE, EVERY_PRESET), /* count= */ 350);
         for (Design store : STORES) {
             runs.addScriptedRuns("bulk-mix", store, /* count= */ 15, BulkMix::machine, BulkMix::run);
         }
-        runs.addRunsWithSnapshots(
-                RunSchedule.forPresetsMatching(Mte2020Design.CACHED, Compare.REFINEMENT, SWAPS), /* count= */ 60);
+        runs.addRunsWithSnapshots(allowingSafeChoices(Mte2020Design.CACHED, SWAPS), /* count= */ 60);
         runs.addScriptedRuns("bulk-mix", Mte2020Design.CACHED, /* count= */ 30, BulkMix::machine, BulkMix::run);
         runs.addRunsWithSnapshots(comparingFullState(ContpteDesign.MERGED, HAS_CONTPTE), /* count= */ 30);
-        runs.addRunsWithSnapshots(
-                RunSchedule.forPresetsMatching(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), /* count= */ 60);
+        runs.addRunsWithSnapshots(allowingSafeChoices(AdiDesign.REPAIRED, IS_SPARC), /* count= */ 60);
+    }
+
+    /** The size of a contpte block; 0 without contpte. */
+    private static int ptesPerBlock(Bounds bounds) {
+        return bounds.cont();
     }
 
     private static int folioPages(Bounds bounds) {
@@ -245,6 +250,10 @@ final class RandomSuiteParts {
 
     private static RunSchedule comparingFullState(Design design, Predicate<Preset> isRelevant) {
         return RunSchedule.forPresetsMatching(design, Compare.STATE, isRelevant);
+    }
+
+    private static RunSchedule allowingSafeChoices(Design design, Predicate<Preset> isRelevant) {
+        return RunSchedule.forPresetsMatching(design, Compare.REFINEMENT, isRelevant);
     }
 
     /** Loads a class of hooks as a design, in the way that a user's class is loaded. */

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 /**
  * The test suite of the reference implementation, divided into parts. Each part is a list of runs, in which the
  * implementation and the specification take the same steps. {@code ReferenceSearchTest} has one test for each part. A
- * default {@code check} runs the parts too, and mutation analysis measures which faults they detect.
+ * default {@code pagetwin check} runs the parts too. Mutation testing measures which faults they detect.
  *
  * <p>{@link RandomSuiteParts} and {@link ScriptedSuiteParts} list the runs of each part. A <em>design</em> is an
  * implementation under test. A <em>bulk call</em> is a whole system call on a range of pages, which the implementation
@@ -16,21 +16,19 @@ import java.util.function.Consumer;
  */
 public enum SuitePart {
     /**
-     * The generic memory management code, under the random search of {@code check}. The search is long enough to
-     * include one stress run of each size.
+     * The generic memory management code, under the same random tests as in {@code pagetwin check}. There are enough
+     * runs to reach each of the large machines of realistic size once.
      */
     CORE_MM(RandomSuiteParts::coreMm),
     /** The built-in designs that save tags while a page is in swap. */
     TAG_STORES(RandomSuiteParts::tagStores),
     /** The designs that map blocks of contiguous PTEs. */
     CONTPTE(RandomSuiteParts::contpte),
-    /** Dynamic tag storage in unusual layouts. */
+    /** Unusual layouts of dynamic tag storage, which is RAM that holds either tags or data. */
     TAG_STORAGE(RandomSuiteParts::tagStorage),
     /** System calls on parts of large folios. */
     LARGE_FOLIOS(ScriptedSuiteParts::largeFolios),
-    /**
-     * The adapters through which the implementation calls each kind of hooks, which are the methods of a user's design.
-     */
+    /** The code through which the implementation calls <em>hooks</em>, which are the methods of a user's design. */
     HOOK_ADAPTERS(RandomSuiteParts::hookAdapters),
     /** Checks that the implementation calls every hook, and with the right arguments. */
     HOOK_CALLS(RandomSuiteParts::hookCalls),
@@ -40,22 +38,23 @@ public enum SuitePart {
     FAST_LOOPS(ScriptedSuiteParts::fastLoops),
     /** Saving and restoring the implementation's state. */
     SNAPSHOTS(RandomSuiteParts::snapshots),
-    /** Machines above the sizes at which data structures change their form. */
+    /** Machines so large that data structures change their form, such as from an array to a hash table. */
     SIZE_THRESHOLDS(ScriptedSuiteParts::sizeThresholds);
 
-    /** The seed that mutation analysis uses. {@code check} has a different seed by default, and so tests other runs. */
+    /** The seed for mutation testing. {@code check} has a different seed by default, and so tests other runs. */
     public static final long SEED = 1;
 
-    private final Consumer<SuiteRuns> plan;
+    /** Adds this part's runs to a list. */
+    private final Consumer<SuiteRuns> runAdder;
 
-    SuitePart(Consumer<SuiteRuns> plan) {
-        this.plan = plan;
+    SuitePart(Consumer<SuiteRuns> runAdder) {
+        this.runAdder = runAdder;
     }
 
     /** The part's runs. They depend only on the seed. */
     public List<PlannedRun> runs(long seed) {
         SuiteRuns runs = new SuiteRuns(seed);
-        plan.accept(runs);
+        runAdder.accept(runs);
         return runs.list();
     }
 

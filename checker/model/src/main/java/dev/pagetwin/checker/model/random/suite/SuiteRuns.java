@@ -22,16 +22,23 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Collects the runs of one {@link SuitePart}. Each run gets its seed from the suite's seed and its own number. */
+/**
+ * Collects the runs of one part of the test suite ({@link SuitePart}). A run takes steps on both the specification and
+ * a <em>design</em> (an implementation under test). Each run gets its seed from the suite's seed and its own number.
+ *
+ * <p>A run either follows a hand-written script, or comes from a {@link RunSchedule}, which is an endless series of
+ * runs. The series starts with <em>replays</em> of the steps that expose known bugs. It goes on with <em>short
+ * runs</em> on small machines, and a few long <em>stress runs</em> on large machines.
+ */
 final class SuiteRuns {
     private static final int MAX_STEPS = 5_000;
     private static final int STEPS_PER_SNAPSHOT = 3;
 
     /**
-     * Runs with snapshots use the short runs from this index on. The earlier indexes include race sweeps, which replay
-     * their steps on the implementation alone, and so cannot be combined with snapshots.
+     * Runs with snapshots skip this many of a schedule's short runs. Some of the skipped runs try out races by
+     * repeating their steps on the implementation alone, which cannot be combined with snapshots.
      */
-    private static final int AFTER_SWEEPS = 1_000;
+    private static final int SHORT_RUNS_SKIPPED = 1_000;
 
     private final long seed;
     private final List<PlannedRun> runs = new ArrayList<>();
@@ -44,12 +51,13 @@ final class SuiteRuns {
         return List.copyOf(runs);
     }
 
-    /** Returns a preset of these bounds that allows every operation. */
+    /** Returns a preset (a machine size with a set of allowed operations) that allows every operation. */
     static Preset presetWithAllOperations(String name, Bounds bounds) {
-        return new Preset(name, "a machine of the suite", bounds, Preset.MORE, Set.of());
+        // Preset.MORE enables all optional kernel paths, and the empty set disables no operation.
+        return new Preset(name, "a machine of the suite", bounds, Preset.MORE, /* frozen= */ Set.of());
     }
 
-    /** Adds the first {@code count} runs of a search. */
+    /** Adds the first {@code count} runs of a schedule. */
     void addFirstRuns(RunSchedule schedule, int count) {
         for (int number = 0; number < count; number++) {
             runs.add(schedule.planRun(number, nextSeed()));
@@ -57,32 +65,32 @@ final class SuiteRuns {
     }
 
     /**
-     * Adds three groups of a search's runs: all replays of seeded (deliberately planted) bugs, the first
-     * {@code shortRuns} short runs, and one stress run for each predicate, on the first machine that matches it.
+     * Adds all replays of a schedule, and its first {@code shortRuns} short runs. Then adds one stress run for each of
+     * the {@code stressMachines}, on the first large machine that the predicate accepts.
      */
-    void addReplaysAndSample(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> stressRuns) {
+    void addReplaysAndSample(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> stressMachines) {
         addFirstRuns(schedule, schedule.replayCount());
-        for (int turn = 0; turn < shortRuns; turn++) {
-            runs.add(schedule.planShortRun(turn, nextSeed()));
+        for (int index = 0; index < shortRuns; index++) {
+            runs.add(schedule.planShortRun(index, nextSeed()));
         }
-        for (Predicate<Bounds> kind : stressRuns) {
-            runs.add(schedule.planStressRun(preset -> kind.test(preset.bounds()), nextSeed()));
+        for (Predicate<Bounds> isWanted : stressMachines) {
+            runs.add(schedule.planStressRun(preset -> isWanted.test(preset.bounds()), nextSeed()));
         }
     }
 
     void addReplaysAndSample(RunSchedule schedule, int shortRuns) {
-        addReplaysAndSample(schedule, shortRuns, List.of());
+        addReplaysAndSample(schedule, shortRuns, /* stressMachines= */ List.of());
     }
 
     /**
-     * Adds replays and then short runs, {@code count} in all. In each, the implementation's state is saved and restored
-     * at boot and after every few steps.
+     * Adds replays and then short runs, {@code count} in all. Each run takes a <em>snapshot</em> at boot and after
+     * every few steps: it saves the implementation's state, and restores it again.
      */
     void addRunsWithSnapshots(RunSchedule schedule, int count) {
         for (int number = 0; number < count; number++) {
             PlannedRun original = number < schedule.replayCount()
                     ? schedule.planRun(number, nextSeed())
-                    : schedule.planShortRun(AFTER_SWEEPS + number, nextSeed());
+                    : schedule.planShortRun(SHORT_RUNS_SKIPPED + number, nextSeed());
             // Successive runs take their snapshots after different steps.
             int phase = number % STEPS_PER_SNAPSHOT;
             runs.add(new PlannedRun(
@@ -96,9 +104,11 @@ final class SuiteRuns {
     }
 
     /**
-     * Adds {@code count} runs of a script. Each draws its own machine, and ends by reading back and freeing all memory.
+     * Adds {@code count} runs of a script. Each run ends by reading back and freeing all memory.
      *
-     * @param name the name of the runs' preset in reports
+     * @param name the name of the runs' machine in reports
+     * @param machine draws the size of the machine, anew for each run
+     * @param script takes the steps of a run
      */
     void addScriptedRuns(
             String name,
@@ -110,11 +120,15 @@ final class SuiteRuns {
             long runSeed = nextSeed();
             // The machine is drawn from the complement of the seed, to be independent of the script's draws.
             Bounds bounds = machine.apply(RandomNumbers.of(~runSeed));
+            // Adopt the design's own settings for when tags are saved and zeroed.
             Preset preset = DesignPresets.withProfileOfDesign(presetWithAllOperations(name, bounds), design);
+            // The suite's sample designs and CACHED need not have the reference's exact states. REFINEMENT lets them
+            // make other choices, as long as these are safe.
             boolean mayDifferFromReference = SuiteDesigns.contains(design) || design == Mte2020Design.CACHED;
             Compare compare = mayDifferFromReference ? Compare.REFINEMENT : Compare.STATE;
             runs.add(new PlannedRun(PlannedRun.Origin.FRESH, design, compare, preset, MAX_STEPS, run -> {
                 if (ModelSize.isLarge(preset.bounds())) {
+                    // Comparing the whole states of a large machine is slow, so do it only every few steps.
                     run.compareEvery(ModelSize.stepsPerComparison(preset.bounds()));
                 }
                 script.accept(run, RandomNumbers.of(runSeed));
