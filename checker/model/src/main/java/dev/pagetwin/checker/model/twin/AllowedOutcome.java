@@ -18,19 +18,20 @@ import java.util.function.Function;
  * The outcome that the specification allows for a step that the implementation has just run. The {@link StepChecker}
  * compares the implementation with this outcome.
  *
- * <p>Most steps have exactly one allowed outcome. There are two exceptions. In both, this class picks the outcome that
- * the implementation has taken:
+ * <p>Most steps have exactly one allowed outcome. In the two cases below there are several, and this class picks the
+ * outcome that the implementation has reached:
  *
  * <ul>
- *   <li>A design may have a choice of results; see {@link Refinement}.
- *   <li>Another CPU may access a page during the step, so that hardware sets the young or dirty bit of its PTE. The
- *       access may then take effect before or after the step.
+ *   <li>The <em>design</em>, the code under test that manages memory tags, may have a choice of results. For example,
+ *       it may report ENOMEM when its store of saved tags is full. See {@link Refinement}.
+ *   <li>The step may have a <em>race</em>: another CPU accesses a page during the step, so that hardware sets the young
+ *       or dirty bit of its PTE. The access may take effect before or after the step.
  * </ul>
  *
  * @param outcome the specification's result and the state after the step
- * @param differsFromReference whether the design has chosen a different result from the reference implementation's
- * @param lostDirtyBit whether the implementation has reached no allowed outcome of a race, and lacks a dirty bit that
- *     {@code outcome} has
+ * @param differsFromReference whether the design has chosen another result than pagetwin's own implementation returns
+ * @param lostDirtyBit whether the step has failed by losing a dirty bit in a race. The bit is set in {@code outcome},
+ *     but not in the implementation
  */
 record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean lostDirtyBit) {
     /**
@@ -38,20 +39,23 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
      *
      * @param before the specification's state before the step
      * @param answer the result that the implementation has returned
+     * @param compare says whether the design may make choices of its own
      */
     static AllowedOutcome pickFor(Op op, Machine before, Result answer, Implementation impl, Compare compare) {
+        // Null unless hardware has set a young or dirty bit. contiguous() says whether the PTE had PTE_CONT then.
         HardwareEvent.Marked hardwareUpdate = impl.log().hardwareUpdate();
         PteRace access = Raced.accessDuring(op);
         if (access != null && hardwareUpdate != null) {
-            Function<Machine, Outcome> step =
+            Function<Machine, Outcome> stepAlone =
                     state -> withoutRace(op, state, answer, compare).outcome();
-            List<Outcome> outcomes = new ArrayList<>(access.outcomes(before, hardwareUpdate.contiguous(), step));
-            // A store has hit a contpte block while the step was unfolding it (clearing PTE_CONT). The dirty bit may
-            // then have spread to other PTEs of the block.
+            List<Outcome> outcomes = new ArrayList<>(access.outcomes(before, hardwareUpdate.contiguous(), stepAlone));
+            // A special case: the step is unfolding a contpte block, and the other CPU stores just after the PTE has
+            // lost PTE_CONT. The design cannot tell that this dirty bit is new, and may spread it over the block.
             boolean storedDuringUnfold =
                     hardwareUpdate.dirty() && !hardwareUpdate.contiguous() && hadContBit(access, impl.events());
             if (storedDuringUnfold) {
-                outcomes.addAll(new SpreadDirtyBit(access, before, impl.machine(before)).outcomes(step));
+                Machine implAfter = impl.machine(before);
+                outcomes.addAll(new SpreadDirtyBit(access, before, implAfter).outcomes(stepAlone));
             }
             return pickRaceOutcome(access, answer, impl, outcomes);
         }
@@ -73,12 +77,12 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
         return false;
     }
 
-    /** The only outcome of a step. */
+    /** Wraps an outcome that involves neither a choice of the design nor a lost dirty bit. */
     static AllowedOutcome exactly(Outcome outcome) {
         return new AllowedOutcome(outcome, /* differsFromReference= */ false, /* lostDirtyBit= */ false);
     }
 
-    /** The outcome of the step alone. If the comparison permits choices, it follows the implementation's result. */
+    /** The outcome of the step alone. If the design may make choices, the specification follows a legal choice. */
     private static AllowedOutcome withoutRace(Op op, Machine before, Result answer, Compare compare) {
         Outcome specified = op.apply(before);
         if (!compare.permitsDesignChoices() || answer.equals(specified.result())) {
@@ -99,6 +103,7 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
             PteRace access, Result answer, Implementation impl, List<Outcome> outcomes) {
         Outcome withLostDirtyBit = null;
         for (Outcome candidate : outcomes) {
+            // The implementation's current state. The argument only supplies the parts that the kernel does not keep.
             Machine actual = impl.machine(candidate.machine());
             // brokenBy() is null if the implementation's state is an allowed variation of the specification's.
             if (candidate.result().equals(answer) && Refinement.brokenBy(candidate.machine(), actual) == null) {

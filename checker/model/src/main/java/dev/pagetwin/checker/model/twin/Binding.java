@@ -11,7 +11,8 @@ import dev.pagetwin.spec.state.Id;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Calls the implementation's method for one kind of the specification's operations.
+ * Runs an operation of the specification on the implementation, by calling the matching method of its kernel. There is
+ * one binding for each kind of operation, that is, for each class that implements {@link Op}.
  *
  * <p>The method is found by name, through a field of {@link Kernel}: the operation {@code Reclaim.Unmap} is bound to
  * {@code kernel.reclaim.unmap}, and {@code Mmap} to {@code kernel.mmap.mmap}. For speed, {@code BindingCompiler}
@@ -28,7 +29,8 @@ public abstract class Binding {
     Binding() {}
 
     /**
-     * The binding of all operations of this one's kind.
+     * The binding for the operation's class. If the operation is wrapped in a {@link Raced}, which adds a concurrent
+     * action of another CPU, the wrapped operation counts.
      *
      * @throws IllegalStateException if the operation has no matching method
      */
@@ -36,7 +38,10 @@ public abstract class Binding {
         return BY_TYPE.get(Raced.without(op).getClass());
     }
 
-    /** Calls the method with the operation's arguments but without its race, and returns its {@code ResultCode}. */
+    /**
+     * Restarts the {@link HangDetector}, which aborts an endless loop, and calls the kernel's method with the
+     * operation's arguments. A {@link Raced} wrapper is ignored. Returns the method's {@code ResultCode}.
+     */
     final long callWithHangDetection(Kernel kernel, Op op) {
         HangDetector.resetBudget(kernel.geometry());
         return call(kernel, Raced.without(op));
@@ -46,10 +51,14 @@ public abstract class Binding {
     abstract long call(Kernel kernel, Op op);
 
     /**
-     * Evaluates the guards of the operations {@code from} (inclusive) to {@code to} (exclusive), and calls the kernel
-     * with those that are rejected.
+     * Checks that the kernel rejects the same operations as the specification, for the same reasons. The kernel is
+     * called only with the operations that the specification rejects.
      *
-     * @param reasons receives the ordinal of each operation's rejection, or {@link QuickChecks#ENABLED}
+     * @param from the first index of {@code ops} to check
+     * @param to the index after the last to check
+     * @param spec the specification's current state
+     * @param reasons receives, for each operation, the ordinal of the specification's {@link Rejection}, or {@link
+     *     QuickChecks#ENABLED} if the specification accepts it
      * @return whether the kernel gave the same rejections; if not, {@code reasons} is incomplete
      */
     abstract boolean rejectsAlike(Kernel kernel, Op[] ops, int from, int to, Machine spec, int[] reasons);
@@ -61,12 +70,15 @@ public abstract class Binding {
         return reason == null ? QuickChecks.ENABLED : reason.ordinal();
     }
 
-    /** Converts an allocation argument for a method that only asks whether the allocation is to fail. */
+    /** Whether an allocation failure is to be injected. For a kernel method that takes this as a boolean. */
     static boolean fails(Op.Alloc alloc) {
         return alloc.injects();
     }
 
-    /** Converts an allocation argument for a method that allocates several times. */
+    /**
+     * Says which allocations are to fail: the nth, and if {@code lasting}, all later ones. For a kernel method that
+     * allocates several times.
+     */
     static FailNth failNth(Op.Alloc alloc) {
         return alloc.injects() ? new FailNth(alloc.nth(), alloc.lasting()) : FailNth.NEVER;
     }

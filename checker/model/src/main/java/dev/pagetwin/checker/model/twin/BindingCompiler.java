@@ -23,9 +23,9 @@ import org.objectweb.asm.Type;
  * Generates the {@link Binding} subclass for one kind of operation, as bytecode written with the ASM library. A binding
  * takes an operation of the specification, which is a record, and calls the implementation's method of the same name.
  *
- * <p>The reason is speed. An exhaustive search tries every operation in every state, and most are rejected in less time
- * than a reflective or virtual call takes. In a class of its own, each kind has only direct calls. For {@code Zap}, the
- * generated class amounts to this:
+ * <p>The reason is speed. An exhaustive search tries every operation in every state. Most operations are rejected at
+ * once, so a reflective or virtual call would cost more than the operation itself. A generated class makes only direct
+ * calls. For the operation {@code Zap}, it amounts to this:
  *
  * <pre>
  * long call(Kernel kernel, Op op) {
@@ -174,16 +174,16 @@ final class BindingCompiler {
     private void callKernel(MethodVisitor code, int op) throws ReflectiveOperationException {
         // Reclaim.Unmap calls kernel.reclaim.unmap(), and Zap, which is not nested, calls kernel.zap.zap().
         Class<?> enclosing = opClass.getEnclosingClass();
-        // The "path" is the field of Kernel that holds the code of the operation, such as kernel.reclaim.
-        Field path = Kernel.class.getField(camelCase(enclosing == null ? opClass : enclosing));
+        // The field of Kernel that holds the code of the operation, such as kernel.reclaim.
+        Field subsystem = Kernel.class.getField(camelCase(enclosing == null ? opClass : enclosing));
         RecordComponent[] components = opClass.getRecordComponents();
-        Method method = findKernelMethod(path.getType(), components.length);
+        Method method = findKernelMethod(subsystem.getType(), components.length);
         code.visitVarInsn(Opcodes.ALOAD, KERNEL);
         code.visitFieldInsn(
                 Opcodes.GETFIELD,
                 Type.getInternalName(Kernel.class),
-                path.getName(),
-                Type.getDescriptor(path.getType()));
+                subsystem.getName(),
+                Type.getDescriptor(subsystem.getType()));
         for (int i = 0; i < components.length; i++) {
             code.visitVarInsn(Opcodes.ALOAD, op);
             invoke(code, components[i].getAccessor());
@@ -206,15 +206,15 @@ final class BindingCompiler {
         invoke(code, method);
     }
 
-    /** Finds the method that is named like the operation in the class of a kernel path, such as reclaim. */
-    private Method findKernelMethod(Class<?> path, int arguments) throws NoSuchMethodException {
+    /** Finds the method that is named like the operation, in the class of a field such as {@code kernel.reclaim}. */
+    private Method findKernelMethod(Class<?> subsystem, int arguments) throws NoSuchMethodException {
         String name = camelCase(opClass);
-        for (Method method : path.getMethods()) {
+        for (Method method : subsystem.getMethods()) {
             if (method.getName().equals(name) && method.getParameterCount() == arguments) {
                 return method;
             }
         }
-        throw new NoSuchMethodException(path.getName() + "." + name + " with " + arguments + " arguments");
+        throw new NoSuchMethodException(subsystem.getName() + "." + name + " with " + arguments + " arguments");
     }
 
     /** Writes code that casts the top of the stack to the operation's class, and stores it in a local variable. */

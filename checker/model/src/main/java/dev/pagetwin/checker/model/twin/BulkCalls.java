@@ -12,8 +12,9 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the {@link Bulk} steps on one kernel. A bulk step is a whole system call over a range of pages, which stress
- * runs use in place of thousands of single steps.
+ * Runs the {@link Bulk} steps on the implementation's kernel. A bulk step is a whole system call over a range of pages.
+ * Tests on large machines use it in place of thousands of single steps. One special bulk step tests snapshots, the
+ * saved copies of the kernel's state.
  */
 final class BulkCalls {
     private final Kernel kernel;
@@ -74,8 +75,9 @@ final class BulkCalls {
     }
 
     /**
-     * Uses snapshots in each way that the exhaustive search does: takes one, packs it into an array, goes back to an
-     * earlier one, and returns by unpacking the array. The kernel ends in the state in which it began.
+     * Uses snapshots in each way that the exhaustive search does. Saves the current state, and packs it into an array.
+     * Then restores the state of the previous snapshot step. Finally restores the current state from the array, so that
+     * the kernel ends as it began.
      */
     private void testSnapshots() {
         Snapshot saved;
@@ -91,9 +93,10 @@ final class BulkCalls {
         Snapshot earlier = previous;
         if (earlier != null) {
             kernel.restore(earlier);
-            kernel.checkCounts();
-            // The kernel must now be in the earlier state. It is in the saved state too only if the two are equal.
-            requireRestored(kernel.isAt(earlier) && kernel.isAt(saved) == saved.equals(earlier));
+            kernel.checkCounts(); // throws if the kernel's cached counters are wrong
+            requireRestored(kernel.isAt(earlier));
+            // isAt() must also tell different states apart, just as equals() does.
+            requireRestored(kernel.isAt(saved) == saved.equals(earlier));
         }
         kernel.restore(Snapshot.unpacked(packed, offset, saved.packedWords()));
         requireRestored(kernel.snapshot().equals(saved));

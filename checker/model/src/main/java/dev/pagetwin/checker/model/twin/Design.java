@@ -11,15 +11,15 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A scheme for managing memory tags, as the thing under test: a factory for model kernels that implement it. A design
- * may be the reference implementation, a built-in variant of it, a user's Java class, or C files of Linux.
+ * The thing under test: a scheme for managing memory tags. A design boots model kernels that implement its scheme. It
+ * may be pagetwin's own implementation (the <em>reference</em>), a built-in variant of it, a user's Java class, or C
+ * files of Linux.
  *
  * <p>Only {@link #name} and {@link #boot} are required. The other methods describe the design to the searches and the
  * reports, and their defaults fit a small variant of the reference.
  *
- * <p>The <em>reference</em> is pagetwin's own implementation. A design that consists of <em>hooks</em> replaces only
- * the arch callbacks, such as saving and restoring tags, and uses the reference's core mm code. <em>Symmetry
- * reduction</em> lets a search treat states as one if they differ only in the numbering of processes, pages or slots.
+ * <p>In the parameters, {@code Bounds} is the size and configuration of a machine, and {@code Compare} says how
+ * strictly the design is compared with the specification.
  */
 public interface Design {
     /** The design's name, such as {@code mte}. */
@@ -30,7 +30,10 @@ public interface Design {
 
     // ---- which machines and steps the design is tested with
 
-    /** The closest swap configuration that the design supports; the design decides when it saves tags. */
+    /**
+     * Adapts a swap configuration to the design, for example to the moment at which the design saves tags. Returns the
+     * closest configuration that the design supports.
+     */
     default Profile profile(Profile profile) {
         return profile;
     }
@@ -43,14 +46,14 @@ public interface Design {
         return List.of(Cpu.DEFAULT);
     }
 
-    /** Why these bounds do not apply to the design; null if they do. */
+    /** Why the design cannot be tested on such a machine; null if it can. */
     default @Nullable String skipReason(Bounds bounds) {
         return null;
     }
 
     /**
-     * Whether the design has code of its own for dynamic tag storage. A litmus test then gets a machine with such
-     * storage.
+     * Whether the design has its own code for dynamic tag storage, which is RAM that holds either tags or data. If so,
+     * a litmus test (a short script of system calls) runs on a machine with such RAM.
      */
     default boolean managesTagStorage() {
         return false;
@@ -67,8 +70,8 @@ public interface Design {
     }
 
     /**
-     * Whether the design consists only of hooks. The reference's core mm code then decides alone which steps are
-     * rejected.
+     * Whether the design replaces only arch hooks, such as those that save and restore tags, and uses the reference's
+     * core mm code. Such a design rejects exactly the steps that the reference rejects.
      */
     default boolean hasOnlyHooks() {
         return false;
@@ -77,7 +80,9 @@ public interface Design {
     // ---- what a search may assume
 
     /**
-     * Whether the design's only extra state is one set of saved tags per swap slot. Symmetry reduction requires this.
+     * Whether the only state that the design adds to the kernel is one set of saved tags per swap slot. If so, a search
+     * may use <em>symmetry reduction</em>: it treats states as one if they differ only in the numbering of processes,
+     * pages or slots.
      */
     default boolean savesTagsBySlot() {
         return true;
@@ -92,8 +97,8 @@ public interface Design {
     }
 
     /**
-     * Whether the design is known to make no difference between pages whose tags lie in the same block of dynamic tag
-     * storage. Symmetry reduction may then swap such pages.
+     * Whether the design is known to treat pages alike if their tags lie in the same block of dynamic tag storage.
+     * Symmetry reduction may then renumber such pages among each other.
      */
     default boolean treatsPagesOfBlockAlike() {
         return false;
@@ -112,7 +117,7 @@ public interface Design {
 
     // ---- what decides the verdict, besides the steps
 
-    /** The names of the conditions that the design's author expects to be reached. */
+    /** The names of the situations that, according to the design's author, the tests should reach at least once. */
     default List<String> conditionsToReach() {
         return List.of();
     }
@@ -131,27 +136,28 @@ public interface Design {
     }
 
     /**
-     * Bugs that are already known from inspecting the design's class. If a search of all presets then finds no failure,
-     * the verdict is INCONCLUSIVE.
+     * Bugs that were found by inspecting the design's class, without running it. If there are any, and the searches
+     * reproduce no failure, the verdict is INCONCLUSIVE.
      */
     default List<String> knownBugs() {
         return List.of();
     }
 
     /**
-     * Whether the design is patched code that fails these steps without its patch too. The patch is then not to blame,
-     * so the failure is not reported. Shrinking also rejects a shorter run that fails in this way. Must be thread-safe.
+     * For a design that is patched code: whether the unpatched code fails this run too. If so, the patch is not to
+     * blame, and the failure is neither reported nor accepted as a result of shrinking. Must be thread-safe.
      */
     default boolean failsWithoutPatch(Bounds bounds, Compare compare, Run failed) {
         return false;
     }
 
     /**
-     * Called by the thread that has just ended a random run or a replay, so that coverage can leave out failed runs.
+     * Tells the design that a random run or a replay has ended, so that it can leave failed runs out of its code
+     * coverage. Called on the thread of that run.
      */
     default void runEnded(boolean passed) {}
 
-    /** The exception to throw if steps that have failed do not fail again. */
+    /** The exception to throw if the same steps pass in one run and fail in another. */
     default RuntimeException exceptionForUnrepeatedFailure() {
         return new NotRepeated(this);
     }
@@ -163,7 +169,10 @@ public interface Design {
         return List.of();
     }
 
-    /** Short phrases for the parts of the design that were not checked. A PASS lists them as "not tested". */
+    /**
+     * Short phrases for the parts of the design that were not checked. Unlike {@link #untestedParts}, they do not
+     * prevent a PASS, which only lists them as "not tested".
+     */
     default List<String> notTestedRemarks() {
         return List.of();
     }
@@ -183,7 +192,9 @@ public interface Design {
         return DesignOrigin.BUILT_IN;
     }
 
-    /** The probe, through which the checker observes the design's code while it runs. */
+    /**
+     * Gives access to what the design's code does while it runs: its calls, its output and the lines that it covers.
+     */
     default DesignProbe probe() {
         return DesignProbe.NONE;
     }

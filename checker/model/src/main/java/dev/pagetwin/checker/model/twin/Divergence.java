@@ -12,8 +12,9 @@ import org.apiguardian.api.API;
  *
  * @param failure the kind of failure
  * @param step the failing step, from 1
- * @param differences the differing fields, in a fixed order; for a crash or failed consistency check, the exception
- * @param broken the violated invariants and hardware event monitors, in catalogue order
+ * @param differences the fields in which the two sides differ, in a fixed order. If the implementation has thrown, the
+ *     first entry describes the exception instead
+ * @param broken the names of the violated rules: invariants, and rules about the order of PTE writes and TLB flushes
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Divergence(FailureClass failure, int step, List<Difference> differences, List<String> broken) {
@@ -40,6 +41,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
         }
         List<Difference> differences =
                 new ArrayList<>(List.of(new Difference(StatePath.EXCEPTION, "none", ExceptionText.stableText(e))));
+        // If the design has taken two locks in the wrong order, add a line for each earlier order that conflicts.
         LockRules.Violation violation = LockRules.Violation.findAmongCauses(e);
         if (violation != null) {
             for (String order : violation.earlierOrders()) {
@@ -55,13 +57,16 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
         return broken.contains("NoStaleTags") || differences.stream().anyMatch(Difference::isWrongNonZeroRead);
     }
 
-    /** Formats the differences as an indented tree, printing common path prefixes once. */
+    /**
+     * Formats the {@link #summary}, and below it the differences as an indented tree. Two differences with the paths
+     * {@code mm A / pte v0 / dirty} and {@code mm A / pte v1 / dirty} share the line {@code mm A}.
+     */
     public String tree() {
         StringBuilder text = new StringBuilder(summary());
         List<StatePath.Part> printedParents = List.of();
         for (Difference difference : differences) {
             List<StatePath.Part> path = difference.place().parts();
-            // Skip the leading parts that the previous difference has already printed.
+            // Count the leading parts that were already printed for the previous difference.
             int shared = 0;
             while (shared < Math.min(printedParents.size(), path.size() - 1)
                     && printedParents.get(shared).equals(path.get(shared))) {
@@ -70,14 +75,15 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
             for (int depth = shared; depth < path.size(); depth++) {
                 text.append('\n').append("  ".repeat(depth + 1)).append(path.get(depth));
             }
-            Difference brief = difference.brief();
-            text.append(": spec ").append(brief.spec()).append(", impl ").append(brief.impl());
+            // brief() shortens long strings of tags.
+            Difference values = difference.brief();
+            text.append(": spec ").append(values.spec()).append(", impl ").append(values.impl());
             printedParents = path.subList(0, path.size() - 1);
         }
         return text.toString();
     }
 
-    /** The step and first difference as a sentence; the violated properties if no value differs. */
+    /** A sentence with the step and the first difference. If no value differs, it names the violated rules instead. */
     public String words() {
         return "at step " + step + ": "
                 + (differences.isEmpty()
@@ -94,12 +100,15 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
                 .orElse(specResult);
     }
 
-    /** The broken properties, or the kind of failure if none is broken. Shorter than the {@link #summary}. */
+    /** The violated rules, or the kind of failure if none is violated. Shorter than the {@link #summary}. */
     public String brief() {
         return broken.isEmpty() ? failure.verdict() : "breaks " + String.join(", ", broken);
     }
 
-    /** A one-line summary. */
+    /**
+     * One line with the kind of failure, the step, the first difference or the place of a crash, and the violated
+     * rules.
+     */
     public String summary() {
         Difference first = differences.isEmpty() ? null : differences.get(0).brief();
         String crashPlace = CrashPlace.describeThrowSite(this);

@@ -35,9 +35,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * by {@link KernelStepRunner}, which runs a step, {@link EventLog}, which records the step's PTE writes, TLB flushes
  * and other hardware events, and {@link Abstraction}, which reads the state.
  *
- * <p>Many methods take the specification's state as {@code spec}. They need it for two reasons: the kernel does not
- * know which values user space expects to read, so that record is copied from {@code spec}; and {@link Abstraction}
- * tolerates a few invisible differences from it.
+ * <p>Many methods take the specification's state as {@code spec}, and copy two things from it into the state that they
+ * read. The first is the record of what user space has stored, which the kernel does not keep. The second is any value
+ * in which the kernel may differ because no program could notice. Such differences are called <i>tolerated</i>, and
+ * {@link Abstraction} lists them.
  */
 public final class Implementation {
     private final Kernel kernel;
@@ -46,10 +47,14 @@ public final class Implementation {
     /** Translates the kernel's state into the specification's types. */
     private final Abstraction abstraction;
 
+    /** Reads the kernel's PTEs as raw bits. */
     private final PteAbstraction rawPtes;
 
     /** The reference counts that the kernel should have in {@link #countedState}. */
     private final ReferenceCounts expectedCounts;
+
+    /** The state for which {@link #expectedCounts} was last computed; null at first. */
+    private @Nullable Machine countedState;
 
     /** The invariants, conditions and locks that the design's author has added; empty if there are none. */
     private final OwnProperties ownProperties;
@@ -62,9 +67,6 @@ public final class Implementation {
     /** The decoded hardware events of the last step. */
     private List<HardwareEvent> events = List.of();
 
-    /** The state for which {@link #expectedCounts} was last computed. */
-    private @Nullable Machine countedState;
-
     /** The check behind {@link #findStall}. Created on first use. */
     private @Nullable LivenessCheck<Snapshot> liveness;
 
@@ -72,8 +74,8 @@ public final class Implementation {
     record ObservedState(Machine machine, Accounting accounting) {}
 
     /**
-     * Wraps a kernel, and registers as its hardware event listener. The kernel must not have taken a step yet, because
-     * its dirty cache lines are derived from all events since boot.
+     * Wraps a kernel, and registers as its hardware event listener. The kernel must not have taken a step yet: the log
+     * tracks which cache lines are dirty, and for that it needs all events since boot.
      */
     public Implementation(Kernel kernel, Bounds bounds) {
         this.kernel = kernel;
@@ -135,9 +137,9 @@ public final class Implementation {
     }
 
     /**
-     * Records that the other CPU of a race has stored to a page, but the step has left that page clean. The kernel
-     * cannot report this itself, because only a comparison of states shows it. The caller has made that comparison, and
-     * this method adds an event so that a monitor reports the loss.
+     * Adds an event which says that the last step has lost a dirty bit: another CPU stored to a page during the step,
+     * but the page is clean. The kernel cannot notice this itself, so the caller finds it by comparing states. The
+     * rules that check the {@link #events} then report the loss.
      */
     void addLostDirtyBit() {
         events.add(0, new HardwareEvent.EndedClean());
@@ -172,8 +174,8 @@ public final class Implementation {
     }
 
     /**
-     * The current state, in which the differences that {@link Abstraction} tolerates are hidden. If that state equals
-     * {@code spec}, the result holds the very object {@code spec}, so that callers can compare with {@code ==}.
+     * The current state, without the tolerated differences. If that state equals {@code spec}, the result holds the
+     * same object {@code spec}, so that callers can compare with {@code ==}.
      */
     ObservedState observe(Machine spec) {
         if (matchesExactly(spec)) {
@@ -272,8 +274,8 @@ public final class Implementation {
     }
 
     /**
-     * The number of PTEs that a fast loop has processed since boot. A fast loop is the kernel's shortcut for a whole
-     * range in a bulk call.
+     * The number of PTEs that a fast loop has processed since boot. A fast loop is optimised code of the kernel that
+     * handles a whole range of pages at once.
      */
     public long batchedPtes(FastLoop loop) {
         return kernel.bulk().batchedPtes(loop);
@@ -284,7 +286,10 @@ public final class Implementation {
         return kernel.tagAccess().allocations();
     }
 
-    /** Finds the races that are worth trying with the last step, from the PTEs that the step has written. */
+    /**
+     * Finds the moments in the last step at which another CPU's access to a page could matter. They follow from the
+     * PTEs that the step has written.
+     */
     public RaceWindows raceWindows() {
         return new RaceWindows(bounds, rawPtes, log.pteWrites());
     }
@@ -302,9 +307,9 @@ public final class Implementation {
     }
 
     /**
-     * Whether another CPU has really made its access during the last step. A race names its moment by a number, such
-     * as "before the second write to this PTE". False means that this moment never came, so a search need not try a
-     * higher number.
+     * For a step that has raced with another CPU: whether that CPU's access really fell inside the step. The access is
+     * scheduled by a count, such as "before the second write to this PTE". False means that the step never reached this
+     * count, so a search need not try a higher count.
      */
     public boolean raceOverlapped() {
         return stepRunner.raceOverlapped();

@@ -31,6 +31,7 @@ final class KernelStepRunner {
     /** Records the hardware events of the running step. */
     private final EventLog log;
 
+    /** What the design's author has added to the checks. Only the check of the design's own locks is used here. */
     private final OwnProperties ownProperties;
     private final BulkCalls bulkCalls;
 
@@ -48,8 +49,8 @@ final class KernelStepRunner {
     /** Runs any step but a bulk call. */
     long run(Binding binding, Op op) {
         // If the design has locks of its own, run the step inside a guard that checks how the design uses them.
-        StepGuard locks = ownProperties.lockGuard();
-        return locks == null ? runWithRace(binding, op) : locks.runGuarded(() -> runWithRace(binding, op));
+        StepGuard lockGuard = ownProperties.lockGuard();
+        return lockGuard == null ? runWithRace(binding, op) : lockGuard.runGuarded(() -> runWithRace(binding, op));
     }
 
     /** Runs a step together with its race, if it has one: a lock that is busy, or another CPU's access to a page. */
@@ -62,12 +63,12 @@ final class KernelStepRunner {
             // Run the step while another CPU appears to hold a lock that the design tries to take.
             return BusyLock.runStepWithRace(busy, log.stepListener, () -> binding.callWithHangDetection(kernel, op));
         }
-        // The other CPU makes its access just before one of the step's reads or writes of a PTE. beforeWrite() and
-        // number() say which read or write.
+        // The race says when the other CPU makes its access. For example, beforeWrite() with number() 2 means just
+        // before the step's second write of the PTE. Without beforeWrite(), reads are counted instead.
         PteRace race = (PteRace) raced.race();
         OtherCpu otherCpu =
                 kernel.otherCpu(race.access(), race.mm().index(), race.va().index(), race.beforeWrite(), race.number());
-        // Start counting, to catch a step that loops for ever.
+        // Restart the count of loop iterations, by which an endless loop is detected.
         HangDetector.resetBudget(kernel.geometry());
         long resultCode = otherCpu.raceWith(() -> binding.callWithHangDetection(kernel, op));
         raceOverlapped = otherCpu.overlapped();
@@ -75,13 +76,13 @@ final class KernelStepRunner {
     }
 
     /**
-     * Runs a bulk call, which is a whole system call over many pages. The call runs without a listener, and so reports
-     * no hardware events. A listener would turn off the kernel's fast loops, its shortcuts for whole ranges, and the
-     * call is meant to test these loops. The monitors only judge single steps anyway.
+     * Runs a bulk call, which is meant to test the kernel's optimised loops over whole ranges. The kernel uses these
+     * loops only if nobody listens to its hardware events, so the log is detached during the call. No check is lost,
+     * because the rules about hardware events apply only to single operations.
      */
     long runBulk(Bulk call) {
-        // A machine with dynamic tag storage keeps its listener. The kernel uses no fast loops there, and the log needs
-        // the events to track the dirty cache lines.
+        // The exception is a machine with dynamic tag storage (RAM that holds either tags or data). There the kernel
+        // never uses the optimised loops, and the log needs the events to track the dirty cache lines.
         boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
         kernel.setListener(hasDynamicTagStorage ? log : null);
         try {

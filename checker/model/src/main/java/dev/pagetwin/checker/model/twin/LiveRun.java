@@ -59,7 +59,7 @@ public final class LiveRun {
     /** Whether a probe has failed: the implementation did not reject the operation for the specification's reason. */
     private boolean probeFailed;
 
-    /** Accepts the operations that the user allows. */
+    /** Accepts the operations that the user allows. The user may restrict a run to some kinds of operation. */
     private Predicate<Op> restriction = op -> true;
 
     /** Whether {@link #restriction} has ruled out a step. */
@@ -74,7 +74,7 @@ public final class LiveRun {
     /** Given a step and the state before it, returns the step to take, which may include an action of another CPU. */
     private BiFunction<Op, Machine, Op> raceAdder = (op, before) -> op;
 
-    /** Supplies the step of {@link #withNoOpStep} if it is due before the caller's next step, and otherwise null. */
+    /** Supplies a step without effect to insert before the caller's next step, or null; see {@link #withNoOpStep}. */
     private Supplier<@Nullable Op> noOpStepIfDue = () -> null;
 
     /** Whether the state invariants are skipped while both sides are in exactly the same state. */
@@ -86,7 +86,7 @@ public final class LiveRun {
     /** Whether the last step has skipped the comparison of the whole states. */
     private boolean skippedComparison;
 
-    /** Goes on from the steps that the twin has taken. */
+    /** Starts a run that continues after the steps that the twin has already taken. */
     public LiveRun(Twin twin) {
         this.twin = twin;
         this.ops = twin.ops();
@@ -112,7 +112,7 @@ public final class LiveRun {
         } catch (UnshrunkFailure crash) {
             throw crash;
         } catch (RuntimeException | LinkageError e) {
-            // Unless the exception means that pagetwin lacks a feature, the design is to blame.
+            // If the exception means that pagetwin lacks a feature, pass that on. Otherwise the design is to blame.
             Unsupported.rethrow(e);
             throw new NotApplicable("the design does not boot within these bounds, " + ThrowSites.describe(e));
         }
@@ -193,8 +193,9 @@ public final class LiveRun {
      * Takes a step, unless the run is over or the user does not allow the operation. A step that the specification
      * rejects is taken too, and must be rejected by both sides.
      *
-     * @return whether the step has succeeded and the run can go on
-     * @throws Unsupported if the design, or the check that every call can finish, needs more than pagetwin supports
+     * @return true if the step was taken and the run can go on; false also if the step was rejected or returned an
+     *     error
+     * @throws Unsupported if the design, or one of the checks, exceeds a limit of pagetwin
      */
     public boolean take(Op chosen) {
         if (isOver() || !allows(chosen)) {
@@ -209,6 +210,7 @@ public final class LiveRun {
 
     /** Runs one step with the checks that the settings ask for. Returns the same as {@link #take}. */
     private boolean step(Op op) {
+        // If this step never returns, the watchdog calls reportHang().
         Watchdog.beginStep(this::reportHang);
         opsAndProbes.add(op);
         int stepNumber = ops.size() + 1;
@@ -238,7 +240,10 @@ public final class LiveRun {
         return op.guard(machine()) == null;
     }
 
-    /** Takes a goal's steps until it has no more. Returns false if a step does not succeed or the run ends first. */
+    /**
+     * Takes the steps of a task such as "swap this page out", until it needs no more. Returns false if a step does not
+     * succeed or the run ends first.
+     */
     public boolean takeStepsOf(Goal goal) {
         while (!isOver()) {
             Op op = goal.next(machine());
@@ -253,8 +258,8 @@ public final class LiveRun {
     }
 
     /**
-     * If the specification rejects a step, checks that the implementation does too. A probe costs far less than a step,
-     * and is not counted as a step.
+     * If the specification rejects an operation, checks that the implementation does too, for the same reason. Such a
+     * probe costs far less than a step, and is not counted as a step.
      */
     public void probeRejection(Op op) {
         Rejection reason = op.guard(machine());
@@ -353,15 +358,15 @@ public final class LiveRun {
      *
      * @return the replay, which has a divergence
      * @throws Unsupported if a user's design does not fail again
-     * @throws UnshrunkFailure if a built-in design does not fail again
+     * @throws UnshrunkFailure if a built-in design does not fail again. The failure is then reported with all its steps
      */
     public Run replayFailure(Design design) {
         return new FailureReplay(twin, opsAndProbes, probeFailed).replayOn(design);
     }
 
     /**
-     * Called by the {@link Watchdog}, on another thread, when this run's thread is stuck in an endless loop. Does
-     * nothing if the run does not know its design, as when it only repeats a known failure for a report.
+     * Called by the {@link Watchdog}, on another thread, when this run's thread is stuck in an endless loop. The report
+     * needs the design. A twin that was built from a booted kernel has no design, and then this method does nothing.
      *
      * @param loop the method in which the thread is stuck
      * @throws UnshrunkFailure to end the check with a report of the hang

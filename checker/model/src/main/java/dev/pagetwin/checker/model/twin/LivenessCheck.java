@@ -28,18 +28,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Checks the two {@link Liveness} properties for one state: every call in progress can finish, and tearing everything
  * down leaves no memory in use.
  *
- * <p>A machine is <em>idle</em> if no call, folio lock, writeback or swapoff is in progress. The check repeats these
- * steps:
+ * <p>A <em>call</em> is a system call or page fault, which may take several steps. A machine is <em>idle</em> if no
+ * call, folio lock, writeback or swapoff is in progress. The check alternates between two phases:
  *
  * <ol>
- *   <li>Search the {@link Finishing} steps, which only continue work in progress, for a way to an idle machine. If
- *       there is none, a call is deadlocked or retries forever.
+ *   <li>Search for a way to an idle machine, using only the {@link Finishing} steps, which continue work in progress.
+ *       If there is no way, a call is deadlocked or retries forever.
  *   <li>Take the next step of {@link Teardown}, such as an munmap or an exit. If no step is left, or the previous step
  *       has freed nothing, stop: whatever is still allocated has leaked.
  * </ol>
  *
- * <p>A <em>call</em> is a system call or page fault, which may take several steps. A step is <em>enabled</em> if the
- * specification accepts it in the current state.
+ * <p>A step is <em>enabled</em> if the specification accepts it in the current state.
  *
  * <p>A problem is returned as a {@link Stall}. The result depends only on the state. Not thread-safe.
  *
@@ -81,7 +80,7 @@ public final class LivenessCheck<S extends Object> {
     private static final class SearchNode<S extends Object> {
         private final S state;
 
-        /** The same state in the specification's form, which the guards of the steps need. */
+        /** The same state in the specification's form, which is needed to tell whether a step is enabled. */
         private final Machine machine;
 
         /** Roughly the number of steps until the machine is idle; 0 if it is idle. */
@@ -90,7 +89,7 @@ public final class LivenessCheck<S extends Object> {
         private final @Nullable SearchNode<S> parent;
         private final @Nullable Op stepFromParent;
 
-        /** How many of the finishing steps were tried here. */
+        /** The index in {@code finishingSteps} of the next step to try from this node. */
         private int stepsTried;
 
         SearchNode(S state, Machine machine, @Nullable SearchNode<S> parent, @Nullable Op step) {
@@ -133,7 +132,7 @@ public final class LivenessCheck<S extends Object> {
      */
     private @Nullable Stall tearDown(SearchNode<S> start, List<S> idleStates) {
         SearchNode<S> visit = start;
-        long remainingBeforeLastStep = Long.MAX_VALUE;
+        long previousDistance = Long.MAX_VALUE;
         try {
             while (true) {
                 Set<S> seen = new HashSet<>();
@@ -147,11 +146,11 @@ public final class LivenessCheck<S extends Object> {
                 }
                 idleStates.add(visit.state);
                 Op next = Teardown.next(visit.machine);
-                // Stop if teardown is complete, or if its last step has freed nothing.
-                if (next == null || RemainingWork.distanceToEndOfTeardown(visit.machine) >= remainingBeforeLastStep) {
+                // The distance measures how much is left to free. If it has not fallen, the last step freed nothing.
+                if (next == null || RemainingWork.distanceToEndOfTeardown(visit.machine) >= previousDistance) {
                     return leakStall(visit, next);
                 }
-                remainingBeforeLastStep = RemainingWork.distanceToEndOfTeardown(visit.machine);
+                previousDistance = RemainingWork.distanceToEndOfTeardown(visit.machine);
                 S after = tryStep(visit, next).state();
                 visit = new SearchNode<>(after, stepper.machine(after), visit, next);
             }
@@ -164,7 +163,7 @@ public final class LivenessCheck<S extends Object> {
     /**
      * The stall for an exception that the implementation has thrown during the check.
      *
-     * @param afterSteps the result of {@link #describeStepsTo}
+     * @param afterSteps names the steps that the check has taken so far, as in " after munmap, zap"; may be empty
      */
     private Stall exceptionStall(Liveness broken, String afterSteps, Throwable e) {
         String outcome = ExceptionText.ABORTED_BY + ExceptionText.stableText(CaughtExceptions.findRealFailure(e));
@@ -211,7 +210,7 @@ public final class LivenessCheck<S extends Object> {
         while (visit.stepsTried < finishingSteps.size()) {
             Op step = finishingSteps.get(visit.stepsTried++);
             boolean isEnabled = step.guard(visit.machine) == null;
-            // Finishing.counts() says whether the step continues work in progress in this state.
+            // Some steps finish work only in certain states. For example, readahead counts only during a swapoff.
             if (isEnabled && Finishing.counts(step, visit.machine)) {
                 return step;
             }
@@ -223,9 +222,9 @@ public final class LivenessCheck<S extends Object> {
      * The stall for work that cannot finish. Runs each enabled finishing step once more, to tell the user its
      * result. If all are rejected, that is a deadlock, and otherwise a livelock.
      *
-     * @param proven whether the search has visited all states; false if it has stopped at its limit
+     * @param isProven whether the search has visited all states; false if it has stopped at its limit
      */
-    private Stall unfinishedStall(SearchNode<S> visit, boolean proven) {
+    private Stall unfinishedStall(SearchNode<S> visit, boolean isProven) {
         Set<String> attempts = new LinkedHashSet<>();
         boolean anyStepRuns = false;
         // Make nextStep() start again from the first step.
@@ -238,27 +237,28 @@ public final class LivenessCheck<S extends Object> {
         String cause = attempts.isEmpty() ? "no step is enabled" : String.join(", ", attempts);
         String work = String.join(", ", Finishing.unfinished(visit.machine));
         String problem = (anyStepRuns ? "retried forever (" : "deadlocked (") + cause + ")";
-        Difference difference = new Difference(work + describeStepsTo(visit), "finished", problem);
-        return new Stall(Liveness.CALLS_FINISH, difference, proven, stepsTo(visit, /* next= */ null));
+        Difference difference =
+                new Difference(work + describeStepsTo(visit), /* spec= */ "finished", /* impl= */ problem);
+        return new Stall(Liveness.CALLS_FINISH, difference, isProven, stepsTo(visit, /* next= */ null));
     }
 
     /**
      * The stall for what is still allocated at the end of teardown, or null if nothing is.
      *
-     * @param futile the step of teardown that frees nothing, or null if all steps are taken
+     * @param pendingStep the next step of a teardown that has stopped making progress; null if no step is left
      */
-    private @Nullable Stall leakStall(SearchNode<S> visit, @Nullable Op futile) {
+    private @Nullable Stall leakStall(SearchNode<S> visit, @Nullable Op pendingStep) {
         List<String> left = new ArrayList<>(Teardown.allocated(visit.machine));
         // Saved tags are the copy of a swapped-out page's memory tags. They must be gone too.
         stepper.leakedTags(visit.state).forEach(tags -> left.add("saved tags (" + tags + ")"));
-        if (futile != null) {
-            left.add("what " + Ops.kindOf(futile).name() + " should free");
+        if (pendingStep != null) {
+            left.add("what " + Ops.kindOf(pendingStep).name() + " should free");
         }
         if (left.isEmpty()) {
             return null;
         }
         StatePath place = StatePath.named(StatePath.MEMORY_IN_USE + describeStepsTo(visit));
-        Difference difference = new Difference(place, "none", String.join(", ", left));
+        Difference difference = new Difference(place, /* spec= */ "none", /* impl= */ String.join(", ", left));
         return new Stall(
                 Liveness.TEARDOWN_FREES_ALL, difference, /* isProven= */ true, stepsTo(visit, /* next= */ null));
     }

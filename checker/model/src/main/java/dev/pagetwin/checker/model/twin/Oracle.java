@@ -46,8 +46,8 @@ public final class Oracle {
     private static final int[] STEP_RULE_INDICES = indices(Invariant::isAboutSteps);
     private static final int[] STATE_RULE_INDICES = indices(invariant -> !invariant.isAboutSteps());
 
-    // The rules at those positions. They are cast only once, here, because a cast takes as long as evaluating a typical
-    // rule.
+    // The code of those invariants: STATE_RULES[i] belongs to the invariant at STATE_RULE_INDICES[i], and likewise for
+    // steps. The casts are done once, here, because a cast takes as long as evaluating a typical rule.
     private static final Invariant.StateRule[] STATE_RULES = IntStream.of(STATE_RULE_INDICES)
             .mapToObj(i -> (Invariant.StateRule) Invariants.ALL.get(i).rule())
             .toArray(Invariant.StateRule[]::new);
@@ -61,12 +61,12 @@ public final class Oracle {
     /** How often the precondition of each of {@link Monitors#ALL} was met. */
     private final long[] monitorHits = new long[Monitors.ALL.size()];
 
-    /** The broken monitors that do not fail a step, but only ask for a human's review. */
+    /**
+     * The names of the broken {@link Monitors#FOR_REVIEW}. These do not fail a step, but ask a person to look at it.
+     */
     private final Set<String> forReview = new TreeSet<>();
 
-    /**
-     * The bit mask of the monitors that applied to the events that were judged last; see {@link #appliedMonitors()}.
-     */
+    /** The bit mask that {@link #appliedMonitors()} returns. */
     private int appliedMonitors;
 
     /** Computes the correct reference counts of a state. Created on first use. */
@@ -78,7 +78,7 @@ public final class Oracle {
      */
     private final Map<BlockChange, Long> blockChanges = new EnumMap<>(BlockChange.class);
 
-    /** The last state checked. Many steps change nothing, so this and the next three fields cache its verdict. */
+    /** The last state checked. Many steps change nothing, so this and the next three fields cache the result. */
     private @Nullable Machine lastState;
 
     private @Nullable Accounting lastAccounting;
@@ -108,7 +108,7 @@ public final class Oracle {
     /** The names of the state invariants that a state with these reference counts violates. */
     public List<String> brokenStateInvariants(Machine m, Accounting accounting) {
         if (m == lastState && Objects.equals(accounting, lastAccounting)) {
-            // The verdict is cached. Count the hits as if the rules had run again.
+            // The result is cached. Count the hits as if the rules had run again.
             for (int i = 0; i < invariantHits.length; i++) {
                 invariantHits[i] += lastHits[i];
             }
@@ -122,9 +122,9 @@ public final class Oracle {
     }
 
     /**
-     * Like {@link #brokenStateInvariants(Machine, Accounting)}, but skips the invariants that count the holders of each
-     * page, such as the PTEs that map it. These invariants take quadratic time. Only for a state whose mappings and
-     * counters are known to equal the specification's.
+     * Like {@link #brokenStateInvariants(Machine, Accounting)}, but skips the slow invariants. These count the holders
+     * of each page, such as the PTEs that map it, and take quadratic time. Use this only if the state's mappings and
+     * reference counts are known to equal the specification's.
      */
     List<String> brokenStateInvariantsWithoutCounting(Machine m, Accounting accounting) {
         // This overwrites lastHits with the hits of fewer rules, so the cache becomes invalid.
@@ -132,16 +132,13 @@ public final class Oracle {
         return judgeStateRules(m, accounting, /* includesSlowRules= */ false);
     }
 
-    /**
-     * Evaluates the state invariants. The slow invariants, which count the holders of each page, run only if
-     * {@code includesSlowRules} is set.
-     */
+    /** Evaluates the state invariants, adds up their hits, and returns the names of the broken ones. */
     private List<String> judgeStateRules(Machine m, Accounting accounting, boolean includesSlowRules) {
         List<String> broken = new ArrayList<>();
         for (int rule = 0; rule < STATE_RULES.length; rule++) {
             int invariant = STATE_RULE_INDICES[rule];
             Checks checks = new Checks();
-            if (includesSlowRules || !needsHolderCounts(Invariants.ALL.get(invariant))) {
+            if (includesSlowRules || !isSlow(Invariants.ALL.get(invariant))) {
                 STATE_RULES[rule].judge(m, accounting, checks);
             }
             lastHits[invariant] = checks.reached();
@@ -153,18 +150,18 @@ public final class Oracle {
         return broken;
     }
 
-    /** Whether an invariant counts the holders of each page, such as the PTEs that map it. */
-    private static boolean needsHolderCounts(Invariant invariant) {
+    /** Whether an invariant counts the holders of each page, which takes quadratic time. */
+    private static boolean isSlow(Invariant invariant) {
         return invariant.attributes().contains(Invariant.Attribute.COUNTS_HOLDERS);
     }
 
-    /** The names of the invariants of steps that a step violates. */
+    /** The names of the step invariants that a step violates. */
     public List<String> brokenStepInvariants(TakenStep step) {
         return brokenStepInvariants(step, invariant -> {});
     }
 
     /**
-     * Like {@link #brokenStepInvariants(TakenStep)}, and also tells which invariants have applied.
+     * Like {@link #brokenStepInvariants(TakenStep)}, and also tells which invariants had a hit.
      *
      * @param applied gets the index in {@link Invariants#ALL} of each invariant whose precondition the step meets
      */
@@ -185,8 +182,8 @@ public final class Oracle {
                 if (!checks.broken().isEmpty()) {
                     broken.add(Invariants.ALL.get(invariant).name());
                 }
-                // This rule has written to the Checks object, so the next rule needs a new object. Most rules do not
-                // apply and leave the object empty, so it can be reused after them.
+                // This rule has written to the Checks object, so the next rule needs a new one. A rule without a hit
+                // leaves the object empty, and reusing it then saves an allocation.
                 checks = new Checks();
             }
         }
@@ -226,7 +223,7 @@ public final class Oracle {
             monitor.rule().judge(context, events, checks);
             if (!checks.broken().isEmpty()) {
                 forReview.add(monitor.name());
-                // These monitors have the bits after the bits of the ordinary monitors.
+                // In the mask, the bits of FOR_REVIEW follow the bits of Monitors.ALL.
                 int bit = Monitors.ALL.size() + i;
                 appliedMonitors |= 1 << bit;
             }
@@ -239,9 +236,9 @@ public final class Oracle {
     }
 
     /**
-     * A bit mask about the hardware events that were judged last. Bit {@code i} is set if they met the precondition of
-     * monitor {@code i} of {@link Monitors#ALL}. The following bits stand for {@link Monitors#FOR_REVIEW}, and are set
-     * if the events broke that monitor.
+     * A bit mask that describes the last call of {@link #brokenMonitors}. Bit {@code i} is set if monitor {@code i} of
+     * {@link Monitors#ALL} had a hit. Bit {@code Monitors.ALL.size() + i} is set if monitor {@code i} of {@link
+     * Monitors#FOR_REVIEW} was broken.
      */
     public int appliedMonitors() {
         return appliedMonitors;

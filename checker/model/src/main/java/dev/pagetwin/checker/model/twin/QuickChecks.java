@@ -17,20 +17,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Fast checks for searches that try many steps from one state. Each method does one part of what the
- * {@link StepChecker} does, so that a search can skip the parts whose answer it already knows. The specification and
- * the implementation must be in the same state before each step.
+ * Fast checks that the implementation follows the specification, for searches that try many steps from one state. The
+ * {@link StepChecker} makes all checks at once. Here each method makes only some of them, so that a search can skip the
+ * checks whose answer it already knows. The two sides must be in the same state before each step.
  *
- * <p>These checks can pass a step, but never fail it. If one of them returns false or {@link #WRONG}, the search calls
- * {@link #judgeLastStep}, and the {@code StepChecker} decides and describes the failure. If the design throws, the
- * methods here catch the exception and keep it for {@code judgeLastStep}.
+ * <p>This class never reports a failure itself. If a method returns false or {@link #WRONG}, the search calls {@link
+ * #judgeLastStep}, and the {@code StepChecker} decides and describes the failure. If the design throws, the methods
+ * here catch the exception and keep it for {@code judgeLastStep}.
  *
  * <p>The <em>design</em> is the scheme for managing memory tags that is under test, and {@code spec} is always the
  * specification's state. A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and
  * TLB flushes. A monitor <em>applies</em> to a step if the step has events of the kind that it judges.
  */
 public final class QuickChecks {
-    /** The entry in the {@code reasons} of {@link #rejectsAlike} for an operation that the specification accepts. */
+    /** Marks an operation that the specification accepts, in the array {@code reasons} of {@link #rejectsAlike}. */
     public static final int ENABLED = -1;
 
     /** The value of {@link #runAndCheckEvents} for a wrong result or a violated monitor. */
@@ -46,7 +46,7 @@ public final class QuickChecks {
     /** Judges the events of a step, and remembers the verdict for each distinct log. */
     private final MonitorCache monitors;
 
-    /** Judges what {@link #monitors} does not: the invariants, and the events that the other CPU causes in a race. */
+    /** Evaluates the invariants. In a race with another CPU, it also runs the monitors on that CPU's events. */
     private final Oracle oracle = new Oracle();
 
     /** The {@code ResultCode} of the last step. */
@@ -139,11 +139,11 @@ public final class QuickChecks {
      *
      * @param ops operations, grouped by kind
      * @param bindings for each operation, the object that calls the kernel's method for it
-     * @param ends for each operation, the index after the last of its kind
+     * @param ends for each operation, the index at which its group ends. For the kinds A, A, B, this is 2, 2, 3
      * @param reasons receives the ordinal of each rejection, or {@link #ENABLED}; incomplete if the result is false
      */
     public boolean rejectsAlike(Op[] ops, Binding[] bindings, int[] ends, Machine spec, int[] reasons) {
-        // Reset the budget of work after which the design is taken to be in an endless loop.
+        // Restart the count of loop iterations, by which an endless loop is detected.
         HangDetector.resetBudget(kernel.geometry());
         try {
             // Each round handles all operations of one kind.
@@ -167,8 +167,8 @@ public final class QuickChecks {
     }
 
     /**
-     * Appends to a cache key everything that the monitors would read about the last step. Steps with equal keys have
-     * equal hardware events.
+     * Appends the last step's hardware events to a cache key, in as much detail as the monitors need. Steps with equal
+     * keys have equal events.
      */
     public void appendLastStep(LongArrayList key) {
         log.appendToCacheKey(key);
@@ -178,7 +178,8 @@ public final class QuickChecks {
 
     /**
      * Whether the implementation's state matches {@code spec}, apart from differences that no program can see. Also
-     * checks the kernel's data structures and the design's own properties. The caller checks the invariants.
+     * checks the kernel's data structures, and the invariants that the design's author has added. The caller checks the
+     * specification's invariants.
      */
     public boolean isConsistent(Machine spec) {
         try {
@@ -212,8 +213,7 @@ public final class QuickChecks {
     }
 
     /**
-     * Whether the implementation is exactly in this state, and the design's own properties hold. The invariants are not
-     * checked.
+     * Like {@link #isConsistent}, but permits no difference at all between the implementation's state and {@code spec}.
      */
     public boolean isExactlyIn(Machine spec) {
         try {
@@ -230,9 +230,9 @@ public final class QuickChecks {
     }
 
     /**
-     * Whether the counters that the kernel keeps for speed, such as its number of PMD mappings, are correct. A snapshot
-     * omits these counters. So a state can have wrong counters and still equal a snapshot that the search has checked
-     * before.
+     * Whether the counters that the kernel keeps for speed, such as its number of PMD mappings, are correct. A search
+     * needs this even in a state that it has checked before: it recognises states by their snapshots, and a snapshot
+     * omits these counters.
      */
     public boolean hasCorrectCounters() {
         try {
@@ -245,8 +245,8 @@ public final class QuickChecks {
     }
 
     /**
-     * Returns the specification's state with the extra dirty bits that the implementation may set, where several PTEs
-     * share a TLB entry. Returns null if the design throws.
+     * Returns the specification's state with the implementation's extra dirty bits. The PTEs of a contpte block share a
+     * TLB entry, so a write to one page may make the others dirty too. Returns null if the design throws.
      */
     public @Nullable Machine withSpreadDirtyBits(Machine spec) {
         try {

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.twin;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
@@ -12,20 +13,24 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Looks for a race that makes one step fail. The step first runs alone, to see which PTEs the design writes. It then
- * runs once for each of these races:
+ * Looks for a race with another CPU that makes one step fail on a <em>design</em>, the kernel code under test. The step
+ * first runs alone, to see which PTEs it writes. It then runs once for each of these races:
  *
  * <ul>
- *   <li>another CPU stores or loads just before a write to a PTE whose young or dirty bit hardware could set;
- *   <li>a lockless reader (GUP-fast) reads a contpte block that the step changes, at each possible moment.
+ *   <li>Another CPU loads or stores through a PTE just before the step writes that PTE, so that hardware sets its young
+ *       or dirty bit.
+ *   <li>A lockless reader (GUP-fast) reads a contpte block, and the step changes that block between two of the reader's
+ *       PTE reads. Each such moment is tried.
  * </ul>
  *
- * <p>A design need not support snapshots, so each try boots it again and replays the earlier steps. Not thread-safe.
+ * <p>A design may be unable to save and restore its state, so each try boots it again and replays the earlier steps.
+ * Not thread-safe.
  */
 public final class RaceSweep {
     private final Bounds bounds;
     private final Design design;
     private final Compare compare;
+    /** Checks the rules about hardware events, such as PTE writes and TLB flushes, and caches the answers. */
     private final MonitorCache monitors = new MonitorCache();
 
     public RaceSweep(Bounds bounds, Design design, Compare compare) {
@@ -44,15 +49,15 @@ public final class RaceSweep {
     public Op withFailingRace(List<Op> earlier, Machine before, Op op) {
         Implementation alone = bootAndReplay(earlier);
         QuickChecks checks = new QuickChecks(alone, monitors);
-        boolean failsAlone = checks.runAndCheckEvents(
-                        Binding.forOperation(op), op, before, op.apply(before).result())
-                == QuickChecks.WRONG;
+        Binding kernelMethod = Binding.forOperation(op);
+        Result expected = op.apply(before).result();
+        boolean failsAlone = checks.runAndCheckEvents(kernelMethod, op, before, expected) == QuickChecks.WRONG;
         if (failsAlone) {
             return op;
         }
         // The candidates are the races that could matter to the PTE writes that the step has just made.
-        for (PteRace first : alone.raceWindows().atEachWrite()) {
-            Raced failing = first.isPossible(before) ? firstFailure(earlier, before, op, first) : null;
+        for (PteRace candidate : alone.raceWindows().atEachWrite()) {
+            Raced failing = candidate.isPossible(before) ? firstFailure(earlier, before, op, candidate) : null;
             if (failing != null) {
                 return failing;
             }
@@ -61,9 +66,9 @@ public final class RaceSweep {
     }
 
     /**
-     * Runs the step with a race. Returns the two combined if the step fails, or else null. A racing load or store is
-     * tried only at the given moment. A lockless reader is also tried at each later moment, until the step ends before
-     * that moment comes.
+     * Runs the step with a race. Returns the step with that race if it fails, or else null. A racing load or store is
+     * tried only at the moment that {@code first} gives. For a lockless reader, the step runs before the reader's first
+     * PTE read, in the next try before its second, and so on through all its reads.
      */
     private @Nullable Raced firstFailure(List<Op> earlier, Machine before, Op op, PteRace first) {
         PteRace race = first;
@@ -74,6 +79,7 @@ public final class RaceSweep {
             if (!passesQuickChecks(op, race, before, run, quick) && failsFullCheck(earlier, before, raced)) {
                 return raced;
             }
+            // overlapped() is false if the reader has finished before its read with this number.
             if (race.access() != RacingAccess.GUP || !run.overlapped()) {
                 return null;
             }
@@ -81,19 +87,21 @@ public final class RaceSweep {
         }
     }
 
+    /** Runs the step again with every check. The quick checks can prove a pass, but not a failure. */
     private boolean failsFullCheck(List<Op> earlier, Machine before, Raced raced) {
         StepChecker checker = new StepChecker(bootAndReplay(earlier), compare, new Oracle());
         return checker.step(raced, before, /* number= */ 1).divergence() != null;
     }
 
     /**
-     * Whether the raced step breaks no monitor (a rule about hardware events), and has an allowed outcome. An outcome
-     * is allowed if running the step and the other CPU's access one after the other, in some order, gives the same
-     * result and state.
+     * Whether the raced step obeys the rules about hardware events, and has an allowed outcome. An outcome is allowed
+     * if running the step and the other CPU's access one after the other, in some order, gives the same result and
+     * state.
      */
     private static boolean passesQuickChecks(
             Op op, PteRace race, Machine before, QuickChecks.RacedStepResult run, QuickChecks quick) {
         if (run.appliedMonitors() == QuickChecks.WRONG) {
+            // A rule about hardware events is broken, or the design has thrown.
             return false;
         }
         HardwareEvent.Marked hardwareUpdate = run.hardwareUpdate();
@@ -111,9 +119,9 @@ public final class RaceSweep {
         try {
             steps.forEach(op -> impl.runWithoutDecoding(Binding.forOperation(op), op));
         } catch (Throwable e) {
-            // These steps have passed before, so the design is not deterministic. But the next line first rethrows an
-            // exception that only shows a limit of pagetwin, such as lack of memory.
+            // This call throws if e only shows a limit of pagetwin, such as lack of memory.
             CaughtExceptions.findRealFailure(e);
+            // Otherwise the design is not deterministic, because these steps have passed before.
             throw design.exceptionForUnrepeatedFailure();
         }
         return impl;

@@ -7,35 +7,41 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of running a list of operations.
+ * The record of a finished run, in which the specification and an implementation took the same steps. The static
+ * methods carry out such a run on a {@link Design}, the implementation under test.
  *
- * @param ops the operations executed, up to and including any failing one
- * @param results the specification's result for each
- * @param divergence the failure at the last operation, or null
+ * @param ops the steps taken, up to and including a failing step
+ * @param results the specification's result of each step
+ * @param divergence the failure of the last step, or null if all steps have passed
  */
 public record Run(
         List<Op> ops, List<Result> results, @Nullable Divergence divergence) {
     /**
-     * Takes exactly these steps from boot, up to the first divergence. Without the cleanup this can confirm a failure,
-     * but is no PASS.
+     * Boots a machine, and takes exactly these steps, up to the first failure. A full test would go on to read back and
+     * free every page. This method does not, so it can confirm a failure, but may miss a bug that shows only later.
      */
     public static Run of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         Run run = take(ops, boot(bounds, design, compare).preparedForReplay(ops.size()));
-        int end = run.ops().size();
-        if (run.divergence() == null || ModelSize.comparesInReplay(bounds, end - 1, ops.size())) {
+        if (run.divergence() == null) {
             return run;
         }
-        // A long replay compares the states only now and then, so they may have differed since the last comparison.
-        // Run again, and compare after each step from there on.
-        return of(bounds, design, compare, run.ops(), end - ModelSize.stepsPerComparison(bounds));
+        // To save time, a long replay compares the whole states only at intervals. If they were compared just before
+        // the failing step, that step is the first wrong one.
+        int failingStep = run.ops().size();
+        if (ModelSize.comparesInReplay(bounds, failingStep - 1, ops.size())) {
+            return run;
+        }
+        // Otherwise the states may have differed earlier. Run again, and compare after each step of the last interval.
+        int uncomparedSteps = failingStep - ModelSize.stepsPerComparison(bounds);
+        return of(bounds, design, compare, run.ops(), uncomparedSteps);
     }
 
     /**
-     * Like {@link #of(Bounds, Design, Compare, List)}, but the first {@code briefSteps} steps do not compare the whole
-     * states.
+     * Like {@link #of(Bounds, Design, Compare, List)}, but skips the comparison of the whole states in the first {@code
+     * uncomparedSteps} steps, and makes it after each later step.
      */
-    public static Run of(Bounds bounds, Design design, Compare compare, List<Op> ops, int briefSteps) {
-        return take(ops, boot(bounds, design, compare).comparingAt(number -> number > briefSteps));
+    public static Run of(Bounds bounds, Design design, Compare compare, List<Op> ops, int uncomparedSteps) {
+        return take(ops, boot(bounds, design, compare).comparingAt(number -> number > uncomparedSteps));
     }
 
     private static LiveRun boot(Bounds bounds, Design design, Compare compare) {
@@ -59,9 +65,10 @@ public record Run(
         return divergence;
     }
 
-    /** Repeats steps that have run in this process, and writes what the design prints in them to standard error. */
+    /** Runs the steps of an earlier run again, and writes whatever the design prints meanwhile to standard error. */
     public static void showOutput(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        // The progress check would take steps of its own.
+        // PROGRESS is REFINEMENT plus a check that all calls can finish. That check runs extra steps, whose output must
+        // not be shown.
         Compare withoutProgress = compare == Compare.PROGRESS ? Compare.REFINEMENT : compare;
         design.probe().showOutputOf(() -> of(bounds, design, withoutProgress, ops));
     }

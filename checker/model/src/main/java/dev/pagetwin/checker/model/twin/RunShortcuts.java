@@ -11,17 +11,21 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Two cheaper ways to take a step, which a {@link Twin} uses in long runs. Both can only pass a step. If their checks
- * do not hold, they hand the step to the {@link StepChecker}, which decides.
+ * Two cheaper ways to run a step and check it against the specification, which a {@link Twin} uses in long runs.
+ * Neither reports a failure itself. If a check does not hold, the full {@link StepChecker} judges the step.
  *
- * <p>The <em>design</em> is the scheme for managing memory tags that is under test. Where the specification allows
- * several outcomes, it <em>adopts</em> the design's choice, and continues from there.
+ * <p>The <em>design</em> is the scheme for managing memory tags that is under test. It may have a choice, such as when
+ * to restore a page's tags. The specification then <em>adopts</em> the design's choice, and continues from that state.
+ *
+ * @param compare how strictly the two sides are compared
+ * @param oracle evaluates the invariants, and the monitors (rules about PTE writes, TLB flushes and other hardware
+ *     events)
  */
 record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChecker checker) {
     /**
      * Takes a step, and skips the state invariants if the implementation ends exactly in the specification's state. In
-     * such a state the invariants would only test the specification, not the design. This holds only if {@code before}
-     * is a state that the specification reaches without adopting a choice of the design.
+     * such a state the invariants would only test the specification, not the design. Do not use this method once the
+     * specification has adopted a choice, because its state then depends on the design.
      */
     JudgedStep stepSkippingInvariants(Op op, Machine before, int number) {
         return step(op, before, number, allowed -> stateIfExactlyEqual(new TakenStep(before, op, allowed)));
@@ -38,8 +42,9 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
     /**
      * Runs a step, and checks its result and its hardware events.
      *
-     * @param checkState checks the state: maps the allowed outcome to the next state, or to null if the checker must
-     *     decide
+     * @param number the step's number, from 1
+     * @param checkState checks the implementation's state against the allowed outcome. Returns the state from which the
+     *     run continues, or null to leave the step to the full checker
      */
     private JudgedStep step(Op op, Machine before, int number, Function<Outcome, @Nullable Machine> checkState) {
         if (!hasShortcut(op, before)) {
@@ -55,18 +60,23 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
             if (after == null) {
                 return checker.judgeFinishedStep(op, before, answer, number);
             }
-            // The design has made a choice of its own if it has picked another allowed outcome, or if checkState has
-            // returned a new state with the design's tags.
+            // The design has made a choice of its own if it has returned another legal result, or if its pages have
+            // other tags. In the second case, checkState has returned a new object.
             boolean differsFromReference = allowed.differsFromReference() || after != allowed.machine();
+            // With contpte, the implementation may legally have extra dirty bits. The specification copies them.
             return JudgedStep.passed(answer, impl.withSpreadDirtyBits(after), differsFromReference);
         } catch (Throwable e) {
             return checker.judgeCrash(op.apply(before), e, number);
         }
     }
 
+    /**
+     * Whether the step may skip the full checker. Only two modes of comparison allow that: STATE, in which any
+     * difference fails, and REFINEMENT, in which the design may make choices.
+     */
     private boolean hasShortcut(Op op, Machine before) {
         if (compare == Compare.STATE) {
-            // This comparison has an extra check for rejected steps, which only the checker does.
+            // In this mode a rejected step must leave the kernel untouched. Only the full checker tests that.
             boolean isAccepted = op.guard(before) == null;
             return isAccepted;
         }
@@ -84,28 +94,33 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
                 || !impl.ownProperties().brokenInvariants(spec).isEmpty()) {
             return null;
         }
-        impl.kernel().checkRep();
+        impl.kernel().checkRep(); // throws if the kernel's data structures are inconsistent
         return spec;
     }
 
     /**
-     * The specification's state with the tags that the implementation's pages really have. Null if the use of tag
-     * storage differs, if the tags differ where the comparison permits no choice, or if a newly mapped page has wrong
-     * tags.
+     * The specification's state with the tags that the implementation's pages really have. Returns null in three cases:
+     *
+     * <ul>
+     *   <li>The two sides have reserved different memory for tags (dynamic tag storage).
+     *   <li>The tags differ, and the design is allowed no choices.
+     *   <li>A page that the step has mapped has wrong tags.
+     * </ul>
      */
     private @Nullable Machine stateWithActualTags(Machine spec) {
         boolean hasDynamicTagStorage = spec.managed();
         if (hasDynamicTagStorage && !impl.matchesTagStorage(spec)) {
             return null;
         }
-        Machine chosen = impl.abstraction().withActualTags(spec);
-        boolean tagsAreEqual = chosen == spec;
+        Machine actual = impl.abstraction().withActualTags(spec);
+        // withActualTags() returns the same object if no tag differs.
+        boolean tagsAreEqual = actual == spec;
         boolean tagsMayDiffer = compare.permitsDesignChoices();
-        return (tagsAreEqual || tagsMayDiffer) && mapsStoredTags(chosen) ? chosen : null;
+        return (tagsAreEqual || tagsMayDiffer) && newMappingsHaveCorrectTags(actual) ? actual : null;
     }
 
     /** Whether each page that the last step has mapped holds the tags that its program stored. */
-    private boolean mapsStoredTags(Machine m) {
+    private boolean newMappingsHaveCorrectTags(Machine m) {
         for (HardwareEvent event : impl.events()) {
             if (event instanceof HardwareEvent.PteWritten written
                     && m.alive(written.mm())

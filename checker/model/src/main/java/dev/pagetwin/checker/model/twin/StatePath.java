@@ -11,8 +11,9 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The place of a {@link Difference}: the way from the top of the state down to one field. The path that is printed as
- * {@code mm A / pte v0 / dirty} has three parts, of which the first two select an entry of a map.
+ * Names the field in which the specification and the implementation have a {@link Difference}. For example, the path
+ * {@code mm A / pte v0 / dirty} has three parts: process A, its PTE for the virtual page v0, and the dirty bit of that
+ * PTE. Short names such as A, v0, p0 (a page frame) and s0 (a swap slot) are called <em>symbols</em>.
  *
  * <p>A difference outside the state, as in the {@link #RESULT} of a step, has a path of a single part.
  *
@@ -26,20 +27,20 @@ public record StatePath(List<Part> parts) {
     /** The exception that a step has thrown. */
     static final StatePath EXCEPTION = named("exception");
 
-    /** The label of the saved tags that a design has leaked. */
+    /** The label for tags that were saved for swap, and are never freed. */
     static final String LEAKED_TAGS = "leaked tag storage";
 
     /**
-     * The label of what is still allocated after teardown. The label may go on with the steps of the teardown, as in
-     * "memory in use after munmap".
+     * The label for memory that is still allocated after everything was unmapped. The steps that led there may be
+     * appended, as in "memory in use after munmap".
      */
     static final String MEMORY_IN_USE = "memory in use";
 
     private static final String SEPARATOR = " / ";
 
     /**
-     * Matches a part with a key in a counterexample file, such as {@code pte v0}. Group 1 is the label. Group 2 is the
-     * key: a process's letter, a symbol such as {@code v0}, or a number.
+     * Matches a part that has a key, such as {@code pte v0} or {@code swap count of s1}. Group 1 is the label. Group 2
+     * is the key: a process's letter, a symbol such as {@code v0}, or a number.
      */
     private static final Pattern LABEL_AND_KEY = Pattern.compile("([a-z][a-zA-Z ]*) ([A-Z]|[opsv]?[0-9]+)");
 
@@ -126,13 +127,13 @@ public record StatePath(List<Part> parts) {
 
     /** The {@link ObjectSymbols} of the pages, addresses and slots along the path, outermost first. */
     public Set<String> symbols() {
-        // The keys alone are not enough. For a call that cannot finish, the label itself names pages.
+        // Search the whole text, because a label can contain symbols too, if it describes a call that cannot finish.
         return ObjectSymbols.in(toString());
     }
 
     /** Whether a process, page, address or slot with this symbol lies on the path. */
     public boolean mentions(String symbol) {
-        // For a call that cannot finish, the process and page are words of the label, and not keys.
+        // A symbol is normally a key. But if a label describes a call that cannot finish, it has symbols as words.
         return parts.stream()
                 .anyMatch(part -> part.key().equals(symbol)
                         || List.of(part.label().split(" ")).contains(symbol));

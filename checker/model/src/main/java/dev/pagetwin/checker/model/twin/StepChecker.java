@@ -26,23 +26,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Decides whether a step of an implementation agrees with the specification. For each step, it does this:
  *
  * <ol>
- *   <li>Run it on the implementation, and pick the {@link AllowedOutcome} of the specification that fits it.
- *   <li>Observe the implementation's state.
- *   <li>Compare result and state: they must equal the allowed ones, or differ only as {@link Refinement} permits.
- *   <li>Check the invariants, the monitors, the design's own properties and the implementation's internal consistency.
+ *   <li>Run the step on the implementation.
+ *   <li>Take it in the specification. If several outcomes are allowed, pick the one that fits the implementation.
+ *   <li>Compare the results and the states of the two sides.
+ *   <li>Check the invariants, the <em>monitors</em> (rules about PTE writes, TLB flushes and other hardware events),
+ *       and the implementation's internal consistency.
  * </ol>
  *
  * <p>Only this class fails a step. {@link RunShortcuts} and {@link QuickChecks} recognise common passing steps at less
  * cost, and leave all other steps to this class.
  *
- * <p>The <em>design</em> is the scheme for managing memory tags that is under test. The specification leaves it some
- * <em>legal choices</em>, such as when to restore a page's tags. Whatever it chooses, it must keep each
- * {@link DesignPromise}. A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and
- * TLB flushes. {@link Compare} selects how strict the comparison is:
+ * <p>The <em>design</em> is the part of the implementation that manages memory tags. The specification leaves it some
+ * <em>legal choices</em>, such as when to restore a page's tags; {@link Refinement} lists them. Whatever it chooses, it
+ * must keep each <em>promise</em>, a rule for all designs ({@link DesignPromise}). {@link Compare} selects how strict
+ * the comparison is:
  *
  * <ul>
- *   <li>{@code STATE}: any difference fails.
- *   <li>{@code REFINEMENT}: only a broken promise, invariant or monitor fails.
+ *   <li>{@code STATE}: any difference fails, so the design has no choices.
+ *   <li>{@code REFINEMENT}: the design may make legal choices. Only a broken promise, invariant or monitor fails.
  *   <li>{@code PROGRESS}: like {@code REFINEMENT}, and all calls must still be able to finish.
  *   <li>{@code RESULTS}: only what the steps return is compared.
  * </ul>
@@ -127,22 +128,22 @@ public final class StepChecker {
             return JudgedStep.passed(answer, spec, /* differsFromReference= */ false);
         }
 
-        // A design that may make its own choices has its tags read as they really are. Otherwise the differences that
-        // no program can see are left out.
+        // If the design may make choices, read the tags that its pages really have, so that the specification can
+        // follow. Otherwise read the state without the differences that no program can see.
         ObservedState after = compare.permitsDesignChoices() ? impl.observeActualTags(spec) : impl.observe(spec);
 
         List<String> broken = brokenInvariants(spec, after);
         if (op != null) {
-            // The step invariants must see the operation as the design has chosen to carry it out.
+            // The design may have chosen whether saving tags fails. Give the step invariants an operation that says so.
             Op taken = compare.permitsDesignChoices() ? Refinement.chosen(op, answer) : op;
             broken.addAll(oracle.brokenStepInvariants(new TakenStep(before, taken, answer, after.machine())));
         }
         broken.addAll(oracle.brokenMonitors(before, events));
         broken.addAll(impl.ownProperties().brokenInvariants(after.machine()));
         if (compare.permitsDesignChoices()) {
-            // Some properties describe only the reference's way of doing things. A legal choice may break them.
+            // Some invariants and monitors only describe how arm64 manages tags. Another design need not obey them.
             broken.removeIf(property -> Refinement.permits(property, after.machine(), after.accounting(), events));
-            // An invariant's name tells the user more, so a promise is named only if no invariant is broken.
+            // An invariant's name tells the user more, so look for a broken promise only if nothing else is broken.
             if (broken.isEmpty()) {
                 broken.addAll(brokenPromise(allowed, answer, after));
             }
@@ -154,9 +155,10 @@ public final class StepChecker {
         }
         // Throws if the kernel's data structures are inconsistent.
         impl.kernel().checkRep();
+        // The reference, pagetwin's own design, behaves as the specification does. Any difference is a legal choice.
         boolean differsFromReference =
                 allowed.differsFromReference() || !after.machine().equals(spec);
-        // The next step starts from the observed state.
+        // The next step starts from the observed state, with the extra dirty bits that contpte may have caused.
         return JudgedStep.passed(answer, impl.withSpreadDirtyBits(after.machine()), differsFromReference);
     }
 
@@ -183,7 +185,7 @@ public final class StepChecker {
      * specification only by its legal choices.
      */
     private static List<String> brokenPromise(AllowedOutcome allowed, Result answer, ObservedState after) {
-        // With the right result, the state shows which promise is broken, if any. A wrong result shows that by itself.
+        // If the result is right, look for a broken promise in the state. A wrong result always breaks a promise.
         DesignPromise promise = answer.equals(allowed.result())
                 ? Refinement.brokenBy(allowed.machine(), after.machine())
                 : Refinement.brokenBy(answer);
@@ -196,7 +198,7 @@ public final class StepChecker {
      * counts equal the specification's.
      */
     private List<String> brokenInvariants(Machine spec, ObservedState after) {
-        // brokenBy() returns null if the two states differ only by legal choices, so that the mappings are equal.
+        // brokenBy() returns null if the two states differ only by legal choices. No legal choice changes a mapping.
         boolean needsNoCounting = ModelSize.isLarge(spec.bounds())
                 && Refinement.brokenBy(spec, after.machine()) == null
                 && after.accounting().equals(impl.expectedAccounting(after.machine()));
@@ -211,24 +213,29 @@ public final class StepChecker {
      */
     private JudgedStep stepStrictly(Op op, Machine before, int number) {
         List<Difference> changes = new ArrayList<>();
-        // Compare the states before the step runs. A difference has arisen between the steps, and is labelled so.
+        // First look for changes since the previous step.
         for (Difference change : impl.differences(before, impl.observe(before))) {
             changes.add(new Difference(change.place().prefixedWith("between steps"), change.spec(), change.impl()));
         }
         Kernel kernel = impl.kernel();
+        // If the step is to be rejected, save the kernel's internal state for a comparison afterwards.
         boolean isRejected = op.guard(before) != null;
-        boolean keepsSnapshot = isRejected && !ModelSize.isLarge(before.bounds()) && kernel.canSnapshot();
-        Snapshot beforeRejection = keepsSnapshot ? kernel.snapshot() : null;
+        boolean takesSnapshot = isRejected && !ModelSize.isLarge(before.bounds()) && kernel.canSnapshot();
+        Snapshot beforeRejection = takesSnapshot ? kernel.snapshot() : null;
 
         JudgedStep judged = judgeFinishedStep(op, before, impl.run(op), number);
 
         if (judged.divergence() == null && beforeRejection != null && !beforeRejection.equals(kernel.snapshot())) {
-            changes.add(new Difference("internal state", "as before the rejection", "changed"));
+            changes.add(
+                    new Difference("internal state", /* spec= */ "as before the rejection", /* impl= */ "changed"));
         }
         return changes.isEmpty() ? judged : judged.withDifferences(changes, number);
     }
 
-    /** Fails a step that has passed so far, if a call cannot finish or teardown leaks from the state after it. */
+    /**
+     * Checks that, after a step that has passed so far, every call can still finish and all memory can be freed. If
+     * not, that is a <em>stall</em>, and the step fails.
+     */
     private JudgedStep checkProgress(JudgedStep passed, int number) {
         Stall stall = impl.findStall();
         // A stall is not proven if the search for a way to finish has stopped at its limit of states.
@@ -248,7 +255,7 @@ public final class StepChecker {
         return JudgedStep.failed(specified, Divergence.ofException(number, failure, broken));
     }
 
-    /** The name of the property that an exception violates, judged by the types of the exception and its causes. */
+    /** The name of the rule that the design has broken by this exception. The types of its causes count too. */
     private static String propertyBrokenBy(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
             if (cause instanceof LostMemory) {
@@ -262,7 +269,7 @@ public final class StepChecker {
             }
         }
         // A RepError means that the data structures of core mm are corrupt. Any other exception breaks the promise that
-        // each hook returns.
+        // the design's methods return normally.
         return (thrown instanceof RepError ? DesignPromise.CORE_MM : DesignPromise.RETURNS).property();
     }
 }

@@ -16,10 +16,10 @@ import java.util.List;
  * Takes steps on one side alone, either the specification or an implementation, from any saved state. The
  * {@link LivenessCheck} searches through this interface, and so works for both.
  *
- * @param <S> an immutable state; equal states have the same future
+ * @param <S> an immutable state. The same step must have the same outcome in equal states
  */
 interface Stepper<S extends Object> {
-    /** Steps the specification, which cannot leak saved tags. */
+    /** Takes steps in the specification, which never leaks tags. */
     Stepper<Machine> SPECIFICATION = new Stepper<>() {
         @Override
         public Stepped<Machine> step(Machine state, Op op) {
@@ -43,27 +43,34 @@ interface Stepper<S extends Object> {
 
     Stepped<S> step(S state, Op op);
 
-    /** The state in the specification's types. It may lack the record of the values that user space has stored. */
+    /**
+     * Converts the state to the specification's type. The specification also records which values user space has
+     * stored, but an implementation does not, so that part may be empty.
+     */
     Machine machine(S state);
 
-    /** Names the saved tags that have no owner, and the idle tag storage that cannot be reclaimed. */
+    /**
+     * Describes each leak of memory for tags. A leak is either tags that were saved for swap and are no longer needed,
+     * or a block of RAM that stays reserved for tags although no page uses it.
+     */
     List<String> leakedTags(S state);
 
-    /** Steps an implementation. Every method of the result changes the kernel's state. */
+    /** Takes steps in an implementation. Each method of the returned stepper overwrites the kernel's current state. */
     static Stepper<Snapshot> ofImplementation(Kernel kernel, Abstraction abstraction, Bounds bounds) {
         Machine boot = Machine.boot(bounds);
         return new Stepper<>() {
             @Override
             public Stepped<Snapshot> step(Snapshot state, Op op) {
                 kernel.restore(state);
-                return new Stepped<>(
-                        ResultDecoder.decode(Binding.forOperation(op).callWithHangDetection(kernel, op)),
-                        kernel.snapshot(state));
+                long resultCode = Binding.forOperation(op).callWithHangDetection(kernel, op);
+                // To save a copy, snapshot() returns its argument if the step has changed nothing.
+                return new Stepped<>(ResultDecoder.decode(resultCode), kernel.snapshot(/* earlier= */ state));
             }
 
             @Override
             public Machine machine(Snapshot state) {
                 kernel.restore(state);
+                // The parts that the kernel does not keep are copied from the specification's state at boot.
                 return abstraction.machineWithActualTags(boot);
             }
 
@@ -71,6 +78,7 @@ interface Stepper<S extends Object> {
             public List<String> leakedTags(Snapshot state) {
                 kernel.restore(state);
                 List<String> leaked = new ArrayList<>(abstraction.leakedTags());
+                // Try to reclaim the unused blocks, and add each block that cannot be reclaimed.
                 kernel.reclaimTagStorage(leaked::add);
                 return leaked;
             }

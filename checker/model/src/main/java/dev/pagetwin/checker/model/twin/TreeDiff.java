@@ -13,11 +13,12 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Compares two records of the same type field by field, and descends into nested records and maps. Each differing leaf
- * becomes a {@link Difference} with a path such as {@code mm A / pte v0 / dirty}, in declaration order.
+ * Lists the differences between the specification's state and the implementation's, for a report. Both are records of
+ * the same type. This class compares them field by field, and descends into nested records and maps. Each differing
+ * leaf becomes a {@link Difference} with a path such as {@code mm A / pte v0 / dirty}, in declaration order.
  */
 final class TreeDiff {
-    /** The label of one map entry, by the name of the map's field. */
+    /** How a path names one entry of a map field. For example, the entry v0 of {@code ptes} becomes "pte v0". */
     static final Map<String, String> ENTRY_LABELS = Map.ofEntries(
             Map.entry("mms", "mm"),
             Map.entry("vmas", "vma"),
@@ -69,13 +70,14 @@ final class TreeDiff {
             return;
         }
         if (spec instanceof IdMap<?, ?> specMap && impl instanceof IdMap<?, ?> implMap) {
+            // The map gets no part of its own in the path. Only its entries do.
             String entryLabel = ENTRY_LABELS.getOrDefault(part.toString(), part.toString());
             compareMaps(path, entryLabel, specMap, implMap);
             return;
         }
         List<Part> childPath = new ArrayList<>(path);
         childPath.add(part);
-        // An id is a record too, but is shown as its symbol. Records of different types have no fields to compare.
+        // An id is a record too, but is shown whole, as in "p0". Records of different types have no common fields.
         boolean isLeaf = spec instanceof Id || spec == null || impl == null || spec.getClass() != impl.getClass();
         if (!isLeaf && spec instanceof Record specRecord && impl instanceof Record implRecord) {
             compareRecords(childPath, specRecord, implRecord);
@@ -84,7 +86,10 @@ final class TreeDiff {
         }
     }
 
-    /** Compares two maps for every possible key. An entry is labelled with {@code entryLabel} and its key. */
+    /**
+     * Compares two maps for every possible key; {@code universe()} lists these keys. An entry is labelled with {@code
+     * entryLabel} and its key.
+     */
     private void compareMaps(List<Part> path, String entryLabel, IdMap<?, ?> spec, IdMap<?, ?> impl) {
         for (int i = 0; i < spec.universe().size(); i++) {
             String symbol = spec.universe().get(i).symbol();

@@ -26,10 +26,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * invariants, the monitors (rules about PTE writes, TLB flushes and other hardware events) and the implementation's
  * internal consistency. The first failure, called a {@link Divergence}, ends the run.
  *
- * <p>The specification leaves some choices to the <em>design</em>, the scheme for managing memory tags, such as when it
- * restores tags. If the design makes another legal choice than the reference implementation, the specification
- * <em>adopts</em> it: the next step starts from the state that the design has chosen. The <em>reference
- * implementation</em> is pagetwin's own kernel with its default design.
+ * <p>The <em>design</em> is the part of the implementation that manages memory tags, and may be a user's code. With
+ * pagetwin's default design, the implementation is called the <em>reference</em>. Another design may legally differ
+ * from the reference, for example in when it restores tags. The specification then <em>adopts</em> the design's choice:
+ * the next step starts from the design's state.
  *
  * <p>A step is an {@link Op}. It may be wrapped in a {@code Raced}, which adds a <em>race</em>: an action of another
  * CPU in the middle of the step.
@@ -101,8 +101,8 @@ public final class Twin {
     }
 
     /**
-     * Boots a design. A hang, or a crash in the reference implementation, becomes an {@link UnshrunkFailure}. The steps
-     * of a failure are normally shrunk to a minimal example, but a failure at boot has no steps.
+     * Boots a design. A hang, or a crash in the reference implementation, becomes an {@link UnshrunkFailure}: a failure
+     * that is reported as it is, without a search for a shorter example.
      */
     private static Implementation boot(Bounds bounds, Design design, Compare compare) {
         // Tell the watchdog what to throw if the boot never returns. "loop" is the method in which the boot is stuck.
@@ -208,9 +208,9 @@ public final class Twin {
     }
 
     /**
-     * Like {@link #step}, but skips the state invariants if both sides end in the same state; see
-     * {@link RunShortcuts#stepSkippingInvariants}. That shortcut is valid only in states that the specification reaches
-     * by itself. Once it has adopted a choice of the design, every check runs.
+     * Like {@link #step}, but skips the state invariants if both sides end in the same state, where they would only
+     * test the specification. Once the specification has adopted a choice, its state depends on the design, and so
+     * every check runs again.
      */
     @Nullable
     Divergence stepSkippingInvariants(Op op) {
@@ -223,9 +223,10 @@ public final class Twin {
     }
 
     /**
-     * Like {@link #step}, but does not compare the whole states; see {@link RunShortcuts#stepWithoutStateComparison}. A
-     * bulk call (a whole system call over many pages) and a step that races with a memory access get
-     * {@link #stepSkippingInvariants} instead, because their effects show only in the whole state.
+     * Like {@link #step}, but does not compare the whole states; see {@link RunShortcuts#stepWithoutStateComparison}.
+     * Two kinds of step need the comparison, because only the state shows their effects: a bulk call (a whole system
+     * call over many pages), and a step that races with a memory access. They run with {@link #stepSkippingInvariants}
+     * instead.
      */
     @Nullable
     Divergence stepWithoutStateComparison(Op op) {
@@ -245,8 +246,8 @@ public final class Twin {
 
     /**
      * Records the next step, and returns the operation to run. Normally that is {@code op} itself. If {@code op} has a
-     * race with another CPU that cannot happen now, the race is dropped. That occurs in a file of steps that was
-     * written for another design.
+     * race with another CPU that cannot happen now, the operation runs without the race. This occurs when replaying
+     * steps that were recorded with another design.
      */
     private Op beginStep(Op op) {
         if (divergence != null) {
@@ -261,7 +262,7 @@ public final class Twin {
             return false;
         }
         if (compare == Compare.RESULTS) {
-            // The effect of a race shows only in the state.
+            // This mode compares only the results of steps, but the effect of a race shows only in the state.
             return false;
         }
         return raced.race().isPossible(machine) && isAcceptedBySpecification(raced);
@@ -293,8 +294,8 @@ public final class Twin {
     }
 
     /**
-     * A design's author can declare "sometimes" conditions: situations that the tests should reach at least once. Tells
-     * the observer which of these conditions hold now, unless the step has failed. Returns {@code failure} unchanged.
+     * A design's author can name conditions that the tests should reach at least once. Unless the step has failed,
+     * tells the observer whether each condition holds now. Returns {@code failure} unchanged.
      */
     private @Nullable Divergence reportReachedConditions(@Nullable Divergence failure) {
         if (failure == null) {

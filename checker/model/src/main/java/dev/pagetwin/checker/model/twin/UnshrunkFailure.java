@@ -14,9 +14,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Ends a check with a failure that cannot be shrunk (reduced to fewer steps), because its steps cannot be run again:
- * the implementation crashes while it boots, does not return from a step, or does not fail twice in the same way. The
- * message says which.
+ * Ends a check with a failure that is reported as it is. Normally a failure is first shrunk, by running it again with
+ * fewer steps. That is impossible in three cases: the implementation crashes while it boots, never returns from a step,
+ * or does not fail twice in the same way. The message says which.
+ *
+ * <p>The exception carries what the report needs: the implementation under test ({@link Design}), the size of the
+ * machine ({@link Bounds}), the mode of comparison, and the steps.
  */
 public final class UnshrunkFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -69,6 +72,7 @@ public final class UnshrunkFailure extends RuntimeException {
         return new UnshrunkFailure(reason, design, bounds, compare, ops, divergence);
     }
 
+    /** Runs the steps on the specification alone, and returns the result of each. */
     private static List<Result> specifiedResults(Bounds bounds, List<Op> ops) {
         List<Result> results = new ArrayList<>();
         Machine machine = Machine.boot(bounds);
@@ -81,8 +85,8 @@ public final class UnshrunkFailure extends RuntimeException {
     }
 
     /**
-     * Whether the failure is an endless loop that the {@link Watchdog} has detected. If several threads search, it is a
-     * matter of chance which of them gets stuck first.
+     * Whether the failure is an endless loop that the {@link Watchdog} has detected. Such a failure may vary between
+     * runs of a parallel search, because any of the threads may get stuck first.
      */
     public boolean isEndless() {
         return isEndless;

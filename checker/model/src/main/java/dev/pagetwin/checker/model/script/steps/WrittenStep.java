@@ -16,21 +16,26 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One step of a {@link StepFile}. The arguments that the line omits are chosen when the step runs.
+ * One parsed line of a {@link StepFile}, a hand-written list of steps. An example is {@code stg va=v0 tag=1 = ok}: the
+ * name of an operation, its arguments, and after a lone {@code =} the expected result. Arguments that the line omits
+ * are chosen when the step runs.
  *
  * @param line the line number, from 1
- * @param arguments the given values, by the argument's name
- * @param expected the given result, or null
+ * @param kind the operation that the line names
+ * @param arguments the values that the line gives, by the argument's name
+ * @param expected the result that the line gives, or null
  */
 record WrittenStep(
         int line,
         OpKind kind,
         Map<String, Word> arguments,
         @Nullable Result expected) implements WrittenLine {
-    /** Until version 4, a call's name alone was the whole call, and this suffix asked for its first step. */
+    /**
+     * An obsolete syntax, which gets a helpful error. Older files wrote {@code fork.begin} for today's {@code fork}.
+     */
     private static final String OLD_SUFFIX = ".begin";
 
-    /** The arguments that have no obvious value. */
+    /** The arguments that a line may not omit, because they have no obvious default. */
     private static final Set<String> REQUIRED = Set.of("tag", "data", "advice");
 
     /** Parses the words after the operation's name. */
@@ -40,14 +45,14 @@ record WrittenStep(
         Map<String, Word> arguments = new HashMap<>();
         Word word = words.next();
         while (!word.isEndOfLine() && !word.is("=")) {
-            // Any step may have a race, which is not among the operation's own arguments.
+            // Any step may also have the argument race=, which says what another CPU does during the step.
             boolean isRace = word.text().startsWith(Raced.ARGUMENT + "=");
             word.assignTo(arguments, isRace ? List.of(Raced.ARGUMENT) : keys);
             word = words.next();
         }
         for (String key : keys) {
             if (isRequired(kind, key) && !arguments.containsKey(key)) {
-                throw word.unexpected(key + "=");
+                throw word.unexpected(key + "="); // reports that "key=" was expected here
             }
         }
         // The new length of an mremap, size=, defaults to its old length, len=.
@@ -59,12 +64,15 @@ record WrittenStep(
         return new WrittenStep(line, kind, arguments, expected);
     }
 
-    /** Whether a line must give this argument. A bulk step needs all: its guard cannot tell which values would do. */
+    /**
+     * Whether a line must give this argument. An omitted argument gets a value that the specification accepts. For a
+     * bulk step, the specification cannot tell in advance which values would work, so every argument is required.
+     */
     private static boolean isRequired(OpKind kind, String key) {
         return REQUIRED.contains(key) || (key.equals("prot") && kind.type() == Mprotect.class) || isBulk(kind);
     }
 
-    /** Whether the operation is a {@link Bulk} step, which stands for many single steps. */
+    /** Whether the operation is a {@link Bulk} step: a whole system call over many pages. */
     static boolean isBulk(OpKind kind) {
         return Bulk.class.isAssignableFrom(kind.type());
     }
@@ -83,7 +91,10 @@ record WrittenStep(
         }
     }
 
-    /** Parses the expected result. Values from 10 to 15 may be written in decimal too, as in a litmus test. */
+    /**
+     * Parses the expected result. A value is normally one hexadecimal digit, but a to f may also be written as 10 to
+     * 15.
+     */
     private static Result result(Word phrase) throws CexException {
         if (phrase.text().matches("1[0-5]")) {
             return new Result.Value(Integer.parseInt(phrase.text()));

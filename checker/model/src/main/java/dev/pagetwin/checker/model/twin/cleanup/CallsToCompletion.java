@@ -17,14 +17,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Makes whole system calls for the {@link Cleanup}. The model splits a call into several steps: this class takes the
- * first step, and then all that follow.
+ * Makes whole system calls for the {@link Cleanup}, which reads back and frees all memory at the end of a test run. The
+ * model splits a call into several steps: this class takes the first step, and then all that follow.
  */
 final class CallsToCompletion {
     /** The length of a range that is a single page. */
     static final int ONE_PAGE = 1;
 
     private final LiveRun run;
+    /** Finds the steps for a task such as "finish all calls" or "swap this page out". */
     private final KernelGoals goals;
 
     CallsToCompletion(LiveRun run, KernelGoals goals) {
@@ -40,11 +41,11 @@ final class CallsToCompletion {
     }
 
     /**
-     * Finishes every call and unlocks every folio, and carries on after a step that returns an error. A running
-     * swapoff is left running.
+     * Finishes every call and unlocks every folio. A running swapoff is left running.
      */
     void finishAll() {
         boolean finished = false;
+        // takeStepsOf() stops and returns false when a step returns an error. Go on with the remaining work then.
         while (!finished && !run.isOver()) {
             finished = run.takeStepsOf(goals.finishAllWork());
         }
@@ -55,13 +56,13 @@ final class CallsToCompletion {
      * frees the first page only, by punching a hole.
      */
     void discard(MmId mm, Va va, int pages) {
-        Offset offset = run.machine().offset(mm, va);
-        make(offset == null ? new Madvise(mm, va, pages, Advice.DONTNEED) : new Punch(offset));
+        Offset shmemOffset = run.machine().offset(mm, va);
+        make(shmemOffset == null ? new Madvise(mm, va, pages, Advice.DONTNEED) : new Punch(shmemOffset));
     }
 
     /**
-     * Frees the pages that are in memory. Swap can hold more pages than memory, so the pages that were already read
-     * must make room for the pages still in swap.
+     * Frees the pages that are in memory: first the mapped pages, and then the swap cache. Swap can hold more pages
+     * than memory, so the pages that the cleanup has already read must make room for the pages still in swap.
      */
     void discardResidentPages() {
         finishAll();
@@ -90,7 +91,8 @@ final class CallsToCompletion {
     }
 
     /**
-     * Throws if a task of the cleanup was not done, unless the run is over or the user has ruled out one of its steps.
+     * Throws if a task of the cleanup was not done, which is a bug in pagetwin. There are two excuses: the run has
+     * ended early, or the user has forbidden an operation that the cleanup wanted.
      *
      * @param task completes the message "the cleanup of a run cannot ..."
      */

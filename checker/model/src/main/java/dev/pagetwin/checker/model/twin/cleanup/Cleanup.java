@@ -28,7 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Read back every mapped page, from swap if necessary ({@link PageReadBack}).
  *   <li>Unmap everything, and read back the shmem pages that no process had mapped.
  *   <li>Free the rest, and end a running swapoff.
- *   <li>Check that unused tag storage can hold data again ({@link TagStorageReuse}).
+ *   <li>If the machine has RAM that holds either tags or data (dynamic tag storage), check that the blocks without tags
+ *       can hold data again ({@link TagStorageReuse}).
  * </ol>
  *
  * <p>The {@link LiveRun} checks these steps like any other. If the user has restricted the run to some operations, the
@@ -40,6 +41,7 @@ public final class Cleanup {
     private final PageReadBack pageReadBack;
     private final TagStorageReuse tagStorageReuse;
 
+    /** @param goals finds the steps for tasks such as "finish all calls", and chooses the frames and slots for them */
     public Cleanup(LiveRun run, KernelGoals goals) {
         this.run = run;
         this.calls = new CallsToCompletion(run, goals);
@@ -63,11 +65,11 @@ public final class Cleanup {
     }
 
     /**
-     * Compares the whole states, and then takes the steps of the cleanup, as far as the run's step limit and the
-     * operations that the user allows permit.
+     * Compares the whole states of the specification and the implementation, and then takes the steps of the cleanup.
+     * Stops early if the run fails or reaches its step limit.
      *
-     * @throws IllegalStateException if the cleanup gets stuck. Its steps follow the specification, so that is a bug of
-     *     pagetwin and not of the design
+     * @throws IllegalStateException if the cleanup gets stuck. It chooses its steps from the specification's state, so
+     *     that is a bug in pagetwin and not in the design
      */
     public void append() {
         run.checkState();
@@ -75,7 +77,8 @@ public final class Cleanup {
     }
 
     /**
-     * Like {@link #append}, but without the first comparison. For a run that goes on afterwards.
+     * Like {@link #append}, but without the first comparison, and keeps a given process alive. For a run that goes on
+     * after the cleanup.
      *
      * @param survivor the process that is to stay alive, or null if any process may be the last to remain
      * @throws IllegalStateException as {@link #append} does
@@ -89,13 +92,14 @@ public final class Cleanup {
         if (survivor != null) {
             exitAllExcept(survivor);
         }
-        // A Punch frees a page of the shmem file, so it has to wait until those pages are read.
+        // Unmap everything. Stop before the first Punch, which would free a shmem page that may still be unread.
         tearDownUntil(op -> op instanceof Punch);
         pageReadBack.readUnmappedShmemPages(unreadShmem);
 
         tearDown();
         endSwapoff();
         reuseTagStorage(block -> true);
+        // A long run compares the states only at intervals. Make sure that the final state is compared.
         run.checkStateIfSkipped();
         calls.requireDone(leftOver(run.machine()).isEmpty(), "free everything");
     }
@@ -132,7 +136,7 @@ public final class Cleanup {
 
     /**
      * Widens an munmap of one page to all adjacent mapped pages; returns any other step unchanged. Unmapping page by
-     * page would take thousands of steps in a stress run.
+     * page would take thousands of steps on a large machine.
      */
     private Op widenMunmap(Op op) {
         if (!(op instanceof Munmap munmap)) {

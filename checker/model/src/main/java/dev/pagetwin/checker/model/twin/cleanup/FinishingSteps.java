@@ -30,8 +30,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the next step that brings work in progress nearer to its end, for {@link KernelGoals}. Such work is a system
- * call or page fault of a process, or the reclaim or migration of a locked folio.
+ * Finds the next step that brings work in progress nearer to its end. Such work is a <em>call</em> (a system call or
+ * page fault of a process), or the reclaim or migration of a locked folio. {@link KernelGoals} uses this to let the
+ * kernel finish what it has begun.
+ *
+ * <p>An expression such as {@code new Batch.Zap(mm)} only describes a candidate step, and runs nothing. The {@link
+ * StepChooser} returns the first candidate that is possible in the specification's state {@code m}, or null. For a step
+ * that needs a new page, it also picks a free frame.
  *
  * <p>In the arguments of a step, {@code OK} lets an allocation succeed, and {@code busy = false} means that no other
  * task holds a transient reference to the page.
@@ -62,7 +67,7 @@ final class FinishingSteps {
 
     /**
      * The next step of a process's call, or null. Tries in turn: a step for a batch of PTEs, a step that needs no
-     * choice of a frame or slot, a step that needs a new page, and at last a step that gives the call up.
+     * choice of a frame or slot, a step that needs a new page, and finally a step that gives the call up.
      */
     static @Nullable Op ofCall(StepChooser chooser, Machine m, MmId mm) {
         if (!m.alive(mm) || m.mm(mm).call() == null) {
@@ -78,6 +83,7 @@ final class FinishingSteps {
                     m, CHOICELESS_CALL_STEPS.computeIfAbsent(mm, FinishingSteps::choicelessCallSteps));
         }
         if (op == null && chooser.bypassesSwapCache()) {
+            // Read the swapped-out page without adding it to the swap cache. If that is impossible, use the cache.
             op = chooser.withFreeFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
         }
         if (op == null) {
@@ -113,9 +119,9 @@ final class FinishingSteps {
     }
 
     /**
-     * Whether an operation is a later step of a call, and not its first step. Each kind of operation declares two
-     * things that show this: it can be rejected because no call is running, and it can bring work in progress to an
-     * end.
+     * Whether an operation is a later step of a call, and not its first step. Such an operation is recognised by two of
+     * its declared attributes. It can complete some work. And it is rejected with {@code NO_SUCH_CALL} if no call is
+     * running.
      */
     private static boolean continuesCall(OpKind kind) {
         return kind.ends() != Ends.NOTHING && kind.rejections().contains(Rejection.NO_SUCH_CALL);
@@ -141,12 +147,13 @@ final class FinishingSteps {
     /** The next step towards unlocking a folio, or null. */
     static @Nullable Op ofFolio(StepChooser chooser, Machine m, Pfn head) {
         if (m.folio(head).lock() != FolioLock.MIGRATION) {
+            // The folio is not migrating, so reclaim has it. End the writeback, or put the folio back on the LRU.
             return chooser.firstPossible(
                     m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
         }
         if (m.folio(head).copyUncommitted()) {
-            // A destination exists, but has not replaced the folio yet. Commit the migration if that would succeed, and
-            // else undo it. apply() only computes the outcome, and does not change m.
+            // The folio has been copied, but the copy has not replaced it yet. Move makes that replacement. Take it if
+            // it would succeed, and else undo the migration. apply() only computes the outcome, and does not change m.
             Op move = new Migrate.Move(head, /* busy= */ false);
             boolean canMove = move.apply(m).result().equals(Result.OK);
             return chooser.firstPossible(m, canMove ? move : new Migrate.Undo(head));

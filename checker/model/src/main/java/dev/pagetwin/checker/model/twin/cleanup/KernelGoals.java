@@ -30,12 +30,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * calls". The {@link Cleanup} and the random tests use it.
  *
  * <p>Each task is a {@link Goal}, a function from the specification's state {@code m} to the next step, or to null once
- * it is done. A goal does not follow a fixed script. It lists the steps that could help, and takes the first that the
- * specification accepts and the user allows. So a goal works from any state, on a machine of any size, and whatever the
- * design under test has chosen before.
+ * it is done. A goal does not follow a fixed script. It lists the steps that could help, and takes the first that is
+ * possible in {@code m}. So a goal works from any state, on a machine of any size.
+ *
+ * <p>An expression such as {@code new SwapIn.Lookup(mm, va)} only describes a step, and runs nothing. Two inherited
+ * methods choose among such steps. {@code firstPossible} returns the first step that the specification accepts and the
+ * user has not forbidden. {@code withFreeFrames} looks for free frames with which a step is possible. Both return null
+ * if they find nothing. A <em>call</em> is a system call or page fault, and may take several steps.
  */
 public class KernelGoals extends StepChooser {
-    /** Goals that take the lowest free frame and slot. */
+    /**
+     * Goals that always take the lowest free frame and swap slot.
+     *
+     * @param allowed accepts the operations that the user has not forbidden
+     */
     public KernelGoals(Bounds bounds, Predicate<Op> allowed) {
         this(
                 allowed,
@@ -50,7 +58,10 @@ public class KernelGoals extends StepChooser {
 
     // ---- choices that random tests override
 
-    /** The frames of a tag storage block in which {@link TagStorageReuse} stores data, as indices into the block. */
+    /**
+     * A block of tag storage is RAM that holds either tags or data, and {@link TagStorageReuse} tests it by storing
+     * data in it. Returns the frames to use for that, as indices into a block of {@code blockPages} frames.
+     */
     protected List<Integer> framesForData(int blockPages) {
         return List.of(0);
     }
@@ -67,7 +78,7 @@ public class KernelGoals extends StepChooser {
         Op access = write ? new Store(mm, va, /* data= */ 0) : new Load(mm, va);
         return m -> {
             boolean hasVma = m.alive(mm) && m.mm(mm).vmas().has(va);
-            // Without a VMA no fault can help, and once the access is enabled no fault is needed.
+            // Without a VMA no fault can help. And if the specification accepts the access, no fault is needed.
             if (!hasVma || isEnabled(m, access)) {
                 return null;
             }
@@ -117,8 +128,8 @@ public class KernelGoals extends StepChooser {
     }
 
     /**
-     * Brings the swapped-out page at an address back by a swapoff. Begins a swapoff of its device unless a swapoff is
-     * running. Does not end the swapoff.
+     * Uses swapoff to bring back the swapped-out page at an address. If no swapoff is running, begins one on the page's
+     * device. Does not end the swapoff.
      */
     public Goal swapoff(MmId mm, Va va) {
         return m -> {
@@ -142,7 +153,7 @@ public class KernelGoals extends StepChooser {
         return m -> SwapSteps.ofSwapoff(this, m);
     }
 
-    /** The slot of the private or shmem page at an address, or null if that is not in swap. */
+    /** The swap slot of the private or shmem page at an address, or null if the page is not in swap. */
     public static @Nullable SlotId slotAt(Machine m, MmId mm, Va va) {
         if (m.mm(mm).ptes().get(va) instanceof Pte.Swap entry) {
             return entry.slot();

@@ -27,8 +27,11 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The part of the {@link Cleanup} that makes every page accessible again, from swap if necessary. Data or tags that
- * were lost while a page was swapped out or migrating show only then.
+ * Makes every page accessible again at the end of a test run, from swap if necessary, as a part of the {@link Cleanup}.
+ * Data or tags that were lost while a page was swapped out or migrating show only then.
+ *
+ * <p>To <em>read</em> a page here usually just means to fault it in. No load is needed, because the run compares the
+ * implementation's state with the specification's, and that covers all data and tags of an accessible page.
  */
 final class PageReadBack {
     /**
@@ -38,7 +41,11 @@ final class PageReadBack {
     private static final int GRANULES_LOADED = 4;
 
     private final LiveRun run;
+
+    /** Finds the steps for a task such as "fault this page in". */
     private final KernelGoals goals;
+
+    /** Makes whole system calls, each of which takes several steps. */
     private final CallsToCompletion calls;
 
     PageReadBack(LiveRun run, KernelGoals goals, CallsToCompletion calls) {
@@ -78,8 +85,8 @@ final class PageReadBack {
     }
 
     /**
-     * Reads the shmem pages that no process has mapped: maps each at address 0, reads it, and frees it. The resident
-     * ones come first, and make room for the others.
+     * Reads the shmem pages that no process has mapped: maps each at address 0, reads it, and frees it by punching a
+     * hole. The resident pages come first, and make room for the others.
      */
     void readUnmappedShmemPages(List<Offset> offsets) {
         MmId mm = run.machine().mms().keys().get(0);
@@ -128,10 +135,7 @@ final class PageReadBack {
         return !run.isOver() && run.machine().mm(mm).mapped(va) != null;
     }
 
-    /**
-     * Makes the page at an address accessible, and frees other pages if memory is short. No load is needed where states
-     * are compared, because the comparison covers all data and tags of an accessible page.
-     */
+    /** Makes the page at an address accessible, and frees other pages if memory is short. */
     void makeAccessible(MmId mm, Va va) {
         if (run.isOver() || !isInaccessible(mm, va)) {
             return;
@@ -182,7 +186,9 @@ final class PageReadBack {
         }
     }
 
-    /** Whether the page at an address is in swap, waits for tag storage, or has {@code PROT_NONE}. */
+    /**
+     * Whether the page at an address is in swap, has {@code PROT_NONE}, or waits until memory is reserved for its tags.
+     */
     private boolean isInaccessible(MmId mm, Va va) {
         Machine m = run.machine();
         boolean isPresentButInaccessible = m.mm(mm).ptes().get(va) instanceof Pte.Present entry
@@ -195,8 +201,9 @@ final class PageReadBack {
     }
 
     /**
-     * Whether a shortage explains why a page is inaccessible: no frame is free, or the PTE waits until storage for the
-     * page's tags is reserved. Frames that were taken offline, and data that cannot leave tag storage, can cause that.
+     * Whether a shortage explains why a page is inaccessible: either no frame is free, or no memory could be reserved
+     * for the page's tags. That can happen if frames were taken offline, or if the memory for the tags holds data that
+     * cannot be moved away.
      */
     private boolean isBlockedByMemoryShortage(MmId mm, Va va) {
         if (Finishing.isOutOfMemory(run.machine())) {
