@@ -31,11 +31,31 @@ public final class CexPrinter {
     private static final int ARGUMENTS_WIDTH = 34;
     private static final String CONTINUATION_INDENT = " ".repeat(CexLimits.FIELD_NAME_WIDTH);
 
-    private final StringBuilder out = new StringBuilder();
+    /**
+     * Where the parts of a printed file are. Lines are counted from 1.
+     *
+     * @param steps the first line of each step; a long step takes several lines
+     * @param divergence the line that says at which step the implementation went wrong
+     */
+    public record LineNumbers(List<Integer> steps, int divergence) {}
+
+    private final List<String> lines = new ArrayList<>();
+    private final List<Integer> stepLines = new ArrayList<>();
+    private int divergenceLine;
 
     private CexPrinter() {}
 
     static String print(Counterexample cex) {
+        return String.join("\n", afterPrinting(cex).lines) + "\n";
+    }
+
+    /** Returns the lines on which the counterexample's file has its steps and its divergence. */
+    public static LineNumbers lineNumbers(Counterexample cex) {
+        CexPrinter printer = afterPrinting(cex);
+        return new LineNumbers(List.copyOf(printer.stepLines), printer.divergenceLine);
+    }
+
+    private static CexPrinter afterPrinting(Counterexample cex) {
         CexPrinter printer = new CexPrinter();
         printer.printHeader(cex);
         printer.printLine(SECTION_SEPARATOR);
@@ -43,7 +63,7 @@ public final class CexPrinter {
         printer.printLine(SECTION_SEPARATOR);
         printer.printFooter(cex);
         printer.printLine(SECTION_SEPARATOR);
-        return printer.out.toString();
+        return printer;
     }
 
     private void printHeader(Counterexample cex) {
@@ -117,6 +137,7 @@ public final class CexPrinter {
         List<Counterexample.Step> steps = cex.allSteps();
         int numberWidth = Math.max(2, String.valueOf(steps.size()).length());
         for (int i = 0; i < steps.size(); i++) {
+            stepLines.add(nextLineNumber());
             printStep(pad(String.valueOf(i + 1), numberWidth), steps.get(i));
         }
     }
@@ -139,6 +160,7 @@ public final class CexPrinter {
     }
 
     private void printFooter(Counterexample cex) {
+        divergenceLine = nextLineNumber();
         printField("diverge", "step " + cex.divergence().step());
         printDifferences(cex.divergence().differences());
         // The optional end says what a program would notice, perhaps only after further steps.
@@ -193,7 +215,11 @@ public final class CexPrinter {
     }
 
     private void printLine(String text) {
-        out.append(text).append('\n');
+        lines.add(text);
+    }
+
+    private int nextLineNumber() {
+        return lines.size() + 1;
     }
 
     private static String pad(String text, int width) {

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.report.Sarif;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.twin.Divergence;
 import java.util.ArrayList;
@@ -20,18 +20,15 @@ public final class Locations {
 
     /** Points at the failure in a file that pagetwin has just written. Each step gets its own line number too. */
     public static TestResult.Location of(Counterexample cex, String file) {
-        // The file lists the steps, one per line. Then come a separator line ("---") and a line like "diverge step 6".
-        int failureLine = lineOf("diverge", cex);
-        int separatorLine = failureLine - 1;
-        int firstStepLine = separatorLine - cex.allSteps().size();
+        CexPrinter.LineNumbers lines = CexPrinter.lineNumbers(cex);
         List<TestResult.Step> trace = new ArrayList<>();
         for (int i = 0; i < cex.steps().size(); i++) {
             Counterexample.Step step = cex.steps().get(i);
             String text = "step " + (i + 1) + ": " + OpText.of(step.op()) + " = "
                     + step.result().text();
-            trace.add(new TestResult.Step(firstStepLine + i, text));
+            trace.add(new TestResult.Step(lines.steps().get(i), text));
         }
-        return new TestResult.Location(file, failureLine, rule(cex.divergence()), trace);
+        return new TestResult.Location(file, lines.divergence(), rule(cex.divergence()), trace);
     }
 
     /** Points at line 1 of a file whose steps have failed in a replay. */
@@ -49,16 +46,5 @@ public final class Locations {
         String failure = divergence.failure().name();
         String kind = failure.charAt(0) + failure.substring(1).toLowerCase(Locale.ROOT);
         return divergence.broken().isEmpty() ? kind : divergence.broken().get(0);
-    }
-
-    /** The number, from 1, of the first line of the file that starts with this word. Returns 1 if there is none. */
-    private static int lineOf(String word, Counterexample cex) {
-        List<String> lines = Counterexamples.print(cex).lines().toList();
-        for (int i = 0; i < lines.size(); i++) {
-            if (lines.get(i).startsWith(word + " ")) {
-                return i + 1;
-            }
-        }
-        return 1;
     }
 }
