@@ -40,7 +40,7 @@ class BulkSeededBugsTest {
             bulk/ChangeRuns | k.mms.vmaRunLength(mm, va, limitToBlock(at, max)) | limitToBlock(at, max)
             bulk/ChangeRuns | limitToBlock(to, limitToBlock(from, max)) | limitToBlock(from, max)
             bulk/ZapRuns | limitToBlock(at, max) | max
-            bulk/SwapOutRuns | Math.min(max, slots) | Math.min(max, k.geometry.slots() - slot)
+            bulk/SwapOutRuns | Math.min(max, slotsLeft) | Math.min(max, k.geometry.slots() - slot)
             bulk/SwapInRuns | k.mms.vmaRunLength(mm, va, limitToBlock(at, max)) | limitToBlock(at, max)
             bulk/PteRuns | Math.min(PageTables.BLOCK - | Math.min(PageTables.BLOCK + 1 -
             bulk/Bulk | granule = 0; granule < granules; | granule = 0; granule < granules - 1;
