@@ -12,11 +12,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Builds the shell command that replays a failure, for the reports. An example is {@code /src/checker/pagetwin replay
- * lost-tags.cex}, followed by the options that load the user's design.
+ * lost-tags.cex}.
  *
- * <p>A counterexample ({@code cex}) is a stored failing run, and a <em>design</em> is the implementation that has
- * failed. A counterexample's file names its design and, if there is one, its seeded (deliberately planted) bug. That is
- * enough to find a built-in design, so only a user's design needs options.
+ * <p>The replay must use the same <em>design</em> (implementation under test) as the failing run. A counterexample
+ * ({@code .cex}) file has the name of its design, and of its deliberately planted bug if there is one. These names are
+ * enough to find a design that ships with pagetwin. For a design that a user wrote, the command also gets the options
+ * that load its class.
  */
 public final class ReplayCommands {
     /** The script that starts pagetwin, relative to the top of pagetwin's source tree. */
@@ -25,16 +26,18 @@ public final class ReplayCommands {
     private ReplayCommands() {}
 
     /**
-     * The command that replays a file.
+     * The command that replays a counterexample file. If the options that load the design are needed but unknown, the
+     * command ends with a shell comment that asks the user to add them.
      *
      * @param design the design that has failed, or null if it is not loaded
      */
     public static String forCexFile(Counterexample cex, @Nullable Design design, String file) {
         String subcommand = design == null ? "replay" : design.replayCommand();
         String command = launcher() + " " + subcommand + " " + shellQuoted(file);
-        List<String> arguments = design == null ? List.of() : loadArguments(design);
-        if (!arguments.isEmpty()) {
-            String options = arguments.stream().map(ReplayCommands::shellQuoted).collect(Collectors.joining(" "));
+        List<String> loadArguments = design == null ? List.of() : loadArguments(design);
+        if (!loadArguments.isEmpty()) {
+            String options =
+                    loadArguments.stream().map(ReplayCommands::shellQuoted).collect(Collectors.joining(" "));
             return command + (needsStrictOption(cex) ? " --strict " : " ") + options;
         }
         boolean fileIdentifiesDesign = cex.bug() != null || (design != null && FailureAdvice.isBuiltIn(design));
@@ -47,7 +50,8 @@ public final class ReplayCommands {
      */
     public static String forStepsFile(Counterexample cex, Design design, String file) {
         String command = forCexFile(cex, design, file.equals("-") ? "FILE.steps" : file);
-        // A user's design is already in the command, and the reference is the default.
+        // Two cases need no --design here. For a user's design, forCexFile has added the options. The reference
+        // implementation (pagetwin's own) is the default.
         if (!FailureAdvice.isBuiltIn(design) || design == Designs.reference()) {
             return command;
         }
@@ -85,7 +89,7 @@ public final class ReplayCommands {
     private static String shellQuoted(Object argument) {
         String word = argument.toString();
         boolean isHarmless = word.matches("[\\w./:@-]+");
-        // A quote within the word closes the quoting, is escaped, and opens the quoting again.
+        // An apostrophe cannot stand within single quotes. So a'b becomes 'a'\''b'.
         return isHarmless ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 }

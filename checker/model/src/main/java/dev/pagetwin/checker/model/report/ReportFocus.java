@@ -29,8 +29,8 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * The part of a failing run that a report shows. A run may have thousands of steps and pages, of which only a few have
- * to do with the failure.
+ * Selects the steps and objects of a failing run that a report shows. A run may have thousands of steps and pages, of
+ * which only a few have to do with the failure. An object is named by its <em>symbol</em>, such as {@code p0}.
  *
  * @param suspectSymbols the symbols of the objects that the failure is about: virtual pages ({@code v0}), page frames
  *     ({@code p0}), swap slots ({@code s0}) and file offsets ({@code o0})
@@ -43,12 +43,15 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
     /** How many steps at the end of a longer run are always shown. */
     private static final int LAST_STEPS = 4;
 
-    /** How many steps are shown for each object of the failure. */
-    private static final int STEPS_PER_ID = 7;
+    /** How many steps are shown for each suspect symbol. */
+    private static final int STEPS_PER_SUSPECT = 7;
 
-    private static final int MAX_IDS = 4;
+    private static final int MAX_SUSPECTS = 4;
 
-    /** A number in the key of a leaked entry, as in {@code saved[37]} or {@code Entry(slot=37)}. */
+    /**
+     * A number that follows an opening bracket or brace, '=', ':' or ','. It matches the 37 in {@code saved[37]} and in
+     * {@code Entry(slot=37)}.
+     */
     private static final Pattern NUMBER_IN_KEY = Pattern.compile("(?<=[\\[{=:,])[0-9]+\\b");
 
     private static final Pattern NUMBER = Pattern.compile("\\b[0-9]+\\b");
@@ -56,43 +59,51 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
     /** All steps of a run. */
     static ReportFocus ofAllSteps(int steps) {
         return new ReportFocus(
-                /* ids= */ List.of(), IntStream.rangeClosed(1, steps).boxed().toList());
+                /* suspectSymbols= */ List.of(),
+                IntStream.rangeClosed(1, steps).boxed().toList());
     }
 
     /**
-     * Chooses the objects from the failure's differences and, in a long run, from its last step. A short run is shown
-     * whole. For a long run, keeps the last few steps, and for each chosen object the last few steps that touch it.
+     * Selects what to show of a failure. The suspects are the objects in which specification and implementation differ.
+     * A short run is shown whole.
+     *
+     * <p>In a long run, the objects that the last step touches are suspects too. The report shows the last few steps of
+     * the run, and for each suspect the last few steps that touch it.
+     *
+     * @param design the implementation under test
+     * @param ops the steps of the run
      */
     static ReportFocus ofFailure(Bounds bounds, Design design, List<Op> ops, Divergence failure) {
         Set<String> suspects = new LinkedHashSet<>();
         for (Difference difference : failure.differences()) {
             suspects.addAll(difference.symbols());
-            suspects.addAll(idsInKeys(difference.impl(), bounds));
+            suspects.addAll(guessSymbolsOfLeak(difference.impl(), bounds));
         }
         if (ops.size() <= SHORT_RUN) {
             return new ReportFocus(
-                    suspects.stream().limit(MAX_IDS).toList(),
+                    suspects.stream().limit(MAX_SUSPECTS).toList(),
                     ofAllSteps(ops.size()).steps());
         }
-        List<Set<String>> idsByStep = idsByStep(bounds, design, ops);
-        suspects.addAll(idsByStep.get(ops.size() - 1));
-        List<String> ids = suspects.stream().limit(MAX_IDS).toList();
+        List<Set<String>> symbolsByStep = symbolsByStep(bounds, design, ops);
+        suspects.addAll(symbolsByStep.get(ops.size() - 1));
+        List<String> shownSuspects = suspects.stream().limit(MAX_SUSPECTS).toList();
         Set<Integer> steps = new TreeSet<>();
         stepsBackwardsFrom(ops.size()).limit(LAST_STEPS).forEach(steps::add);
-        for (String id : ids) {
+        for (String suspect : shownSuspects) {
             stepsBackwardsFrom(ops.size())
-                    .filter(step -> idsByStep.get(step - 1).contains(id))
-                    .limit(STEPS_PER_ID)
+                    .filter(step -> symbolsByStep.get(step - 1).contains(suspect))
+                    .limit(STEPS_PER_SUSPECT)
                     .forEach(steps::add);
         }
-        return new ReportFocus(ids, List.copyOf(steps));
+        return new ReportFocus(shownSuspects, List.copyOf(steps));
     }
 
     /**
-     * Guesses the objects behind a design's own description of a leak: {@code saved[37]} is about {@code s37}. A design
-     * that saves tags at unmap keeps them by address instead of by slot. For that design the guess is {@code v37}.
+     * Guesses which objects a leak is about. A design describes leaked tags in terms of its own data structures, for
+     * example as {@code saved[37]}. Most designs store tags by swap slot, so the guess is {@code s37}. A design that
+     * saves tags at unmap stores them by address, so for that design the guess is {@code v37}.
      */
-    private static List<String> idsInKeys(String description, Bounds bounds) {
+    private static List<String> guessSymbolsOfLeak(String description, Bounds bounds) {
         String prefix = bounds.profile().save() == Profile.SaveAt.UNMAP ? "v" : "s";
         return NUMBER_IN_KEY
                 .matcher(description)
@@ -106,23 +117,26 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
     }
 
     /**
-     * The objects that each step touches. A step such as {@code reclaim.writeback} has no slot among its arguments, so
-     * for a user's design the run is replayed, and the arguments of its hook calls count too.
+     * The symbols of the objects that each step touches. A step's arguments do not name them all: for example,
+     * {@code reclaim.writeback} names a page but not its slot. So if a user wrote the design, the run is replayed to
+     * find more. The replay records the arguments of each <em>hook</em> (a method of the design that the kernel calls)
+     * and of each <em>service</em> (a kernel function that a hook calls).
      */
-    private static List<Set<String>> idsByStep(Bounds bounds, Design design, List<Op> ops) {
-        // The twin replays the run and records the hook calls. It is null if the design's calls cannot be recorded.
-        TracedTwin twin = design.probe().tracesCalls() ? new TracedTwin(bounds, design, Compare.RESULTS) : null;
-        List<Set<String>> idsByStep = new ArrayList<>();
+    private static List<Set<String>> symbolsByStep(Bounds bounds, Design design, List<Op> ops) {
+        boolean canRecordCalls = design.probe().tracesCalls();
+        TracedTwin replay = canRecordCalls ? new TracedTwin(bounds, design, Compare.RESULTS) : null;
+        List<Set<String>> symbolsByStep = new ArrayList<>();
         for (Op op : ops) {
-            Set<String> ids = symbolsOf(op);
-            TracedStep calls = twin == null ? TracedStep.EMPTY : twin.stepUnchecked(op, CallTracer.Level.CALLS);
+            Set<String> symbols = symbolsOf(op);
+            TracedStep calls = replay == null ? TracedStep.EMPTY : replay.stepUnchecked(op, CallTracer.Level.CALLS);
             for (TracedCall hook : calls.hooks()) {
-                ids.addAll(hook.operands().symbols());
-                hook.services().forEach(service -> ids.addAll(service.operands().symbols()));
+                symbols.addAll(hook.operands().symbols());
+                hook.services()
+                        .forEach(service -> symbols.addAll(service.operands().symbols()));
             }
-            idsByStep.add(ids);
+            symbolsByStep.add(symbols);
         }
-        return idsByStep;
+        return symbolsByStep;
     }
 
     /** The symbols of the pages, addresses and slots among the arguments of a step. */
@@ -133,6 +147,7 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
                 symbols.add(id.symbol());
             }
         }
+        // A step may include a racing access by another CPU. The address of that access counts too.
         PteRace race = Raced.accessDuring(op);
         if (race != null) {
             symbols.add(race.va().symbol());

@@ -20,13 +20,14 @@ import java.util.Map;
  * not tested  Linux itself, only a model of its mm code
  * </pre>
  *
- * <p>A passing run prints at most {@link #MAX_LINES} lines, so items that do not fit are only counted.
+ * <p>The whole output of a passing run is limited to {@link #MAX_LINES} lines. Items that do not fit are replaced by
+ * one line that says how many there are.
  */
 public final class ScopeSummary {
     /** The most lines that a PASS prints, with its verdict. */
     public static final int MAX_LINES = 10;
 
-    /** What every run on the model leaves out. */
+    /** The item under "not tested" that applies to every run on the model. */
     public static final String REAL_LINUX = "Linux itself, only a model of its mm code";
 
     /** The caveat that follows the PASS of a random search. */
@@ -52,12 +53,12 @@ public final class ScopeSummary {
 
     private final Map<Heading, List<String>> items = new EnumMap<>(Heading.class);
 
-    /** Begins with what was tested. */
+    /** Creates a summary with one item, under the heading "tested". */
     public ScopeSummary(String tested) {
         items.put(Heading.TESTED, new ArrayList<>(List.of(tested)));
     }
 
-    /** The name of a design in a sentence. */
+    /** The words with which a sentence names a design (an implementation under test). */
     public static String describeDesign(Design design) {
         return design == Designs.reference() ? "the reference implementation" : design.name();
     }
@@ -85,11 +86,12 @@ public final class ScopeSummary {
     }
 
     /**
-     * The items that fit in {@link #MAX_LINES}. If some do not, a last line counts them, and says where to find them.
+     * The lines of the items that fit in {@link #MAX_LINES}. If items are left out, a last line says how many, and
+     * which option shows them.
      *
-     * @param conclusion the text after the verdict
-     * @param otherLines the lines that are printed besides these and the verdict
-     * @param option the option that shows everything
+     * @param conclusion the text that follows "PASS: ". It is only measured here, to see how much room is left
+     * @param otherLines how many lines the caller prints besides this summary and the verdict
+     * @param option the command-line option that shows every item, such as {@code --verbose}
      */
     public List<String> linesAboveVerdict(String conclusion, int otherLines, String option) {
         int verdictLines = Wrap.words("", Verdict.PASS + ": " + conclusion).size();
@@ -115,9 +117,10 @@ public final class ScopeSummary {
             String heading = section.getKey().text;
             for (String item : section.getValue()) {
                 List<String> row = row(heading, item);
-                // The first item is always shown. A heading stands only beside the first item of its section.
+                // The very first item is shown even if it does not fit.
                 if (lines.isEmpty() || lines.size() + row.size() <= room) {
                     lines.addAll(row);
+                    // Do not repeat the heading beside the section's further items.
                     heading = "";
                 } else {
                     leftOut++;

@@ -17,35 +17,45 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Prints the steps of a failure. Each line has the step's number, the step as a file has it, and its meaning in words.
- * Below a step come the hook calls of a user's design; see {@link HookText}. The failing step is marked with {@code >}.
+ * Formats the steps of a failure as text. Each line has the step's number, the step in the syntax of a counterexample
+ * file, and its meaning in words. The failing step is marked with {@code >}:
  *
- * <p>One call of the kernel, such as the reclaim of a page, may take several steps, between which other calls can run.
- * The later steps of a call are indented below its first step. Step numbers start at 1.
+ * <pre>{@code
+ *    9  swapoff             swapoff begins
+ * > 10    unuse mm=A va=v0  swapoff swaps in v0 of A
+ * }</pre>
+ *
+ * <p>One kernel call, such as this swapoff, may take several steps, and other calls can run between them. The later
+ * steps of a call are indented below its first step. Step numbers start at 1.
+ *
+ * <p>If a user wrote the implementation under test, {@link HookText} lists below each step which of the user's methods
+ * (<em>hooks</em>) the step has called.
  */
 public final class StepsText {
     /**
-     * The column of meanings starts at this position at the latest, so that one long step does not leave all meanings
-     * too little room.
+     * The highest column at which the meanings may start. Without this limit, one long step would push all meanings far
+     * to the right.
      */
     private static final int MAX_MEANING_COLUMN = 52;
 
     /** The least number of spaces between a step and its meaning. */
     private static final int MIN_SPACES = 2;
 
-    /** The width of the margin without the number: the mark before it, and two spaces after it. */
+    /** The width of a line's {@link #margin} without the step number: two characters for the mark, and two spaces. */
     private static final int MARGIN_WITHOUT_NUMBER = 4;
 
     /** The further indentation of a step that continues a call, and of the hook calls below a step. */
     private static final String NESTED = "  ";
 
     private final Counterexample cex;
+
+    /** The steps of {@code cex.steps()}, which end with the failing step, and then any steps after the failure. */
     private final List<Counterexample.Step> steps;
 
     /** For each step, the index of the step that began its call. Indices start at 0. */
     private final List<Integer> firstStepOfCall;
 
-    /** The digits of the highest step number. */
+    /** How many digits the highest step number has. */
     private final int numberWidth;
 
     private final int meaningColumn;
@@ -65,8 +75,14 @@ public final class StepsText {
     }
 
     /**
-     * Formats three parts: the steps that the recording's {@link ReportFocus} selects as relevant, any further steps
-     * that the program needs to see the failure, and a legend.
+     * Returns the text, which has these parts:
+     *
+     * <ol>
+     *   <li>the steps up to the failure. In a long run, {@link ReportFocus} selects only the relevant steps;
+     *   <li>any further steps that the program needs to see the failure;
+     *   <li>if a user's implementation gets stuck or leaks, the further steps that show this;
+     *   <li>a legend, and a note if steps are left out.
+     * </ol>
      */
     public static List<String> lines(Counterexample cex, RecordedRun recording) {
         ReportFocus focus = recording.focus();
@@ -121,10 +137,11 @@ public final class StepsText {
         if (number == cex.steps().size() + 1) {
             lines.add(indent + "The program sees it after these steps:");
         }
-        int first = firstStepOfCall.get(number - 1);
-        boolean followsStepOfSameCall = previous != 0 && firstStepOfCall.get(previous - 1) == first;
+        int firstIndex = firstStepOfCall.get(number - 1);
+        boolean followsStepOfSameCall = previous != 0 && firstStepOfCall.get(previous - 1) == firstIndex;
         if (continuesCall(number) && !followsStepOfSameCall) {
-            lines.add(indent + Ops.kindOf(steps.get(first).op()).path() + ", from step " + (first + 1) + ", goes on:");
+            String callName = Ops.kindOf(steps.get(firstIndex).op()).path();
+            lines.add(indent + callName + ", from step " + (firstIndex + 1) + ", goes on:");
         }
     }
 
@@ -133,16 +150,16 @@ public final class StepsText {
         return firstStepOfCall.get(number - 1) != number - 1;
     }
 
+    /** Adds a step and its meaning. The meaning starts beside the step's last line if there is room, else below it. */
     private void addStep(int number) {
-        List<String> call = new ArrayList<>(Wrap.words(margin(number), stepText(number)));
-        String last = call.get(call.size() - 1);
-        String prefix = "";
-        if (last.length() + MIN_SPACES <= meaningColumn) {
-            // The meaning fits beside the step. Otherwise it starts on the next line.
-            prefix = call.remove(call.size() - 1);
+        List<String> stepLines = new ArrayList<>(Wrap.words(margin(number), stepText(number)));
+        String lastLine = stepLines.get(stepLines.size() - 1);
+        String leftOfMeaning = "";
+        if (lastLine.length() + MIN_SPACES <= meaningColumn) {
+            leftOfMeaning = stepLines.remove(stepLines.size() - 1);
         }
-        lines.addAll(call);
-        lines.addAll(Wrap.words(CexText.pad(prefix, meaningColumn), meaning(steps.get(number - 1))));
+        lines.addAll(stepLines);
+        lines.addAll(Wrap.words(CexText.pad(leftOfMeaning, meaningColumn), meaning(steps.get(number - 1))));
     }
 
     private static String meaning(Counterexample.Step step) {
@@ -159,11 +176,15 @@ public final class StepsText {
         return mark + rightAlignedNumber + "  " + indentation;
     }
 
-    /** The step, with its result unless that is a plain success. */
+    /**
+     * The step, with its result unless that is a plain success. If the implementation's result differs from the result
+     * that the specification expects, both are shown.
+     */
     private String stepText(int number) {
         Counterexample.Step step = steps.get(number - 1);
         String expected = step.result().text();
-        String found = number == cex.steps().size() ? cex.divergence().implResult(expected) : expected;
+        boolean isFailingStep = number == cex.steps().size();
+        String found = isFailingStep ? cex.divergence().implResult(expected) : expected;
         if (!found.equals(expected)) {
             return OpText.brief(step.op()) + " = " + found + ", expected " + expected;
         }

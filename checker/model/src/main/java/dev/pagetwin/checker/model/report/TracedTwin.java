@@ -26,22 +26,28 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs specification and implementation in lockstep, as a {@link Twin} does, and records the hook calls of a user's
- * design in each step. For any other design, it records only what hardware does to PTEs during the step.
+ * Replays steps for a failure's report, and records what happens within each step. A {@link Twin} runs the
+ * specification side by side with the implementation under test, which is called the <em>design</em>.
+ *
+ * <p>If a user wrote the design, a {@link CallTracer} records each call of its <em>hooks</em>, the methods that the
+ * kernel calls. For any other design, only the hardware's updates of PTEs are recorded.
  */
 final class TracedTwin {
     /** Null if the design's calls cannot be traced. */
     private final @Nullable CallTracer tracer;
 
     private final Twin twin;
+
+    /** The sizes of the machine. The hang detector derives its limit for one step from them. */
     private final Geometry geometry;
+
+    /** Takes steps on the twin, and checks each. */
     private final LiveRun run;
 
-    /** Without a tracer, the hardware's updates of PTEs in the running step. */
+    /** The hardware's updates of PTEs in the current step. Used only if there is no tracer. */
     private final List<TracedCall> hardwareUpdates = new ArrayList<>();
 
     TracedTwin(Bounds bounds, Design design, Compare compare) {
-        // The design's probe gives access to its internals, if it is a user's design.
         tracer = design.probe().newTracer(bounds);
         Kernel kernel = tracer == null ? design.boot(bounds) : tracer.boot();
         geometry = kernel.geometry();
@@ -74,24 +80,28 @@ final class TracedTwin {
     /**
      * Runs and checks one step, and returns the design's calls in it.
      *
-     * @param length the number of steps in the whole run
+     * @param length the number of steps in the whole run. A long run compares whole states only at intervals
      * @param level how much detail to record
      */
     TracedStep step(Op op, int length, CallTracer.Level level) {
         TracedStep calls = trace(level, () -> run.preparedForReplay(length).take(op));
-        // A TracedStep has the step's hook calls and the checker's queries after it. A failed progress check has
-        // queried the design in later states too. These queries would mislead, so they are dropped.
+        // Besides the hook calls, the trace has the queries with which the checker then read the design's state. A
+        // failed progress check has made such queries in later states too. Those would mislead, so drop all queries.
         return hasFailedProgressCheck() ? new TracedStep(calls.hooks(), /* queries= */ List.of()) : calls;
     }
 
+    /**
+     * Whether the last step has failed the <em>progress check</em>. That check runs further steps, to see whether every
+     * call in progress can finish and all memory can be freed.
+     */
     private boolean hasFailedProgressCheck() {
         Divergence divergence = run.divergence();
         return divergence != null && divergence.failure() == FailureClass.PROGRESS;
     }
 
     /**
-     * If a user's design gets stuck or leaks after the last step, runs the further steps that show it, and records
-     * them.
+     * Runs the steps of a failed progress check again, and records their hook calls. These steps show how a user's
+     * design gets stuck or leaks. Returns an empty list if that check has not failed, or if there is no tracer.
      */
     List<RecordedRun.LaterStep> repeatProgressCheck() {
         Stall stall = tracer != null && hasFailedProgressCheck()
@@ -105,7 +115,10 @@ final class TracedTwin {
                 .toList();
     }
 
-    /** Runs a step on the implementation alone. The step is part of a failure that is already known, and may throw. */
+    /**
+     * Runs a step on the implementation alone, and returns the design's calls in it. If the design throws, the
+     * exception is ignored, because the run is already known to fail.
+     */
     TracedStep stepUnchecked(Op op, CallTracer.Level level) {
         return trace(level, () -> unlessItThrows(() -> twin.implementation().run(op)));
     }
@@ -124,7 +137,7 @@ final class TracedTwin {
         return tracer.stop();
     }
 
-    /** Runs code of a failed design for the report. Returns null if it throws, since the verdict stands either way. */
+    /** Runs code that calls the design. Returns null if it throws, so that the failure's report can still be made. */
     <T extends Object> @Nullable T unlessItThrows(Supplier<T> code) {
         HangDetector.resetBudget(geometry);
         try {

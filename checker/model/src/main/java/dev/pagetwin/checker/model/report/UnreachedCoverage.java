@@ -17,16 +17,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * Works out which operations and properties a random search has not reached, and which of them it had to reach. The
- * search asks while it runs, to decide whether to go on. {@link CheckReport} asks at the end, for the verdict.
+ * Works out what a random search has not covered, and which of these gaps are unacceptable. The search uses this class
+ * while it runs, to decide whether to go on. {@link CheckReport} uses it at the end, for the verdict.
  *
- * <p>A <em>preset</em> is a machine size with a set of enabled operations. A <em>property</em> is a rule that the
- * checker verifies. A property is reached if its precondition has held at least once.
+ * <p>Two things are covered. An <em>operation</em> (a kind of step) is covered once it has run. A <em>property</em> (a
+ * rule of the form "if precondition, then ...") is covered once its precondition has held.
  *
- * @param presets one row for each preset of the search
+ * @param presets one row for each <em>preset</em> that was searched. A preset is a machine size with a set of enabled
+ *     operations
  * @param coverage how often each operation has run, and how often each precondition has held
- * @param checksChosenDesign whether the search tests a design that the user has chosen, and not the reference
- *     implementation. A design's choices may make some operations unreachable
+ * @param checksChosenDesign false if the search tests the reference implementation (pagetwin's own). True if the user
+ *     has chosen another implementation, a <em>design</em>. A correct design may make some operations unreachable
  */
 public record UnreachedCoverage(List<PresetRow> presets, Coverage coverage, boolean checksChosenDesign) {
     /** A cache for {@link #operationsOf}, which a running search calls often. */
@@ -88,7 +89,10 @@ public record UnreachedCoverage(List<PresetRow> presets, Coverage coverage, bool
         return neverRun;
     }
 
-    /** Whether an operation has run at least once, with success or with an error. A rejection does not count. */
+    /**
+     * Whether an operation has run at least once, with success ({@code taken}) or with an error ({@code failed}). An
+     * attempt that the specification has rejected as impossible does not count.
+     */
     private boolean hasRun(String operation) {
         Coverage.Counts counts = coverage.operations().getOrDefault(operation, new Coverage.Counts());
         return counts.taken() + counts.failed() > 0;
@@ -101,9 +105,13 @@ public record UnreachedCoverage(List<PresetRow> presets, Coverage coverage, bool
     }
 
     /**
-     * Filters a list of operations down to those that every correct design must reach. Some presets are known to reach
-     * all their operations, and their operations are required. If the search has no such preset, all presets count. A
-     * few operations are never required: for example, KSM never merges under a design that tags every page.
+     * Keeps only the operations that every correct design must reach.
+     *
+     * <p>Some presets are known to reach every operation that they enable. If the search includes such presets, only
+     * their operations are required. Otherwise the operations of all searched presets are required.
+     *
+     * <p>A few operations are never required. For example, KSM does not merge tagged pages, so it never merges under a
+     * design that tags every page.
      */
     private List<String> requiredOfEveryDesign(List<String> operations) {
         List<PresetRow> reachingAll = presets.stream()

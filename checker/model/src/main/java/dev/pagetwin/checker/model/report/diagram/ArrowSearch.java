@@ -19,18 +19,24 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds out which {@link Arrow}s of the state diagrams occur in one preset, and the shortest steps that lead to each.
- * It searches the specification's states breadth first. For each step, it compares the {@link Projection}s before and
- * after: every object whose diagram state has changed has taken an arrow.
+ * Finds out which arrows to draw in the state diagrams. A diagram follows one kind of object, such as a PTE. An
+ * {@link Arrow} is a change of that object's state, such as "present" to "swap entry". For each arrow, the search also
+ * finds a shortest sequence of steps that ends with that change.
  *
- * <p>The search of {@code explore} cannot be used, because it stores no edges. With contpte, the reference
- * implementation runs too, since only its PTEs have {@code PTE_CONT}.
+ * <p>The search is breadth first, over the specification's states in one <em>preset</em> (a machine size with a set of
+ * operations). A {@link Projection} holds the diagram state of every object. Comparing the projections before and after
+ * a step gives that step's arrows. The search of the command {@code explore} cannot be reused, since it stores no
+ * edges.
+ *
+ * <p>The specification has no {@code PTE_CONT} bit. So in a preset with contpte, the implementation takes each step
+ * too.
  */
 final class ArrowSearch {
     /**
      * A state that waits to be expanded.
      *
-     * @param implementation the reference implementation's state; null without contpte
+     * @param machine the specification's state
+     * @param implementation the implementation's state; null without contpte
      * @param steps the steps from boot to this state
      */
     private record Node(
@@ -40,24 +46,31 @@ final class ArrowSearch {
             List<Op> steps) {}
 
     /**
-     * What tells two states apart. The specification does not know whether a contpte block is folded (has
-     * {@code PTE_CONT}), so that is added.
+     * The key of a visited state. Besides the specification's state, it says which contpte blocks are folded (have
+     * {@code PTE_CONT}) in the implementation.
      */
     private record Visited(Machine machine, List<DiagramState> contpteBlocks) {}
 
     private record ArrowByOperation(Arrow arrow, Class<? extends Op> operation) {}
 
     private final Preset preset;
+
+    /** Every step that the preset allows: each operation with each combination of arguments. */
     private final List<Op> operations;
+
+    /** The implementation's state. Before each step, it is restored from the snapshot in a {@link Node}. */
     private final Kernel kernel;
+
+    /** Runs steps on {@link #kernel}. */
     private final Implementation implementation;
+
     private final Set<Visited> visited = new HashSet<>();
     private final Queue<Node> queue = new ArrayDeque<>();
     private final Map<ArrowByOperation, ArrowTrace> shortest = new LinkedHashMap<>();
 
     private ArrowSearch(Preset preset) {
         this.preset = preset;
-        // No diagram shows the value of a tag, so stg would only multiply the states.
+        // Leave out stg, which stores a tag. No diagram shows the value of a tag, so it would only multiply the states.
         this.operations = preset.alphabet().stream()
                 .flatMap(List::stream)
                 .filter(op -> !(op instanceof Stg))
@@ -67,8 +80,8 @@ final class ArrowSearch {
     }
 
     /**
-     * Expands the first {@code states} states of the preset. Returns a shortest trace for each combination of arrow and
-     * operation that was seen.
+     * Expands the first {@code states} states of the preset. For each pair of an arrow and an operation that causes it,
+     * returns a shortest <em>trace</em>: the steps from boot up to that operation.
      */
     static List<ArrowTrace> run(Preset preset, int states) {
         ArrowSearch search = new ArrowSearch(preset);
@@ -89,7 +102,9 @@ final class ArrowSearch {
         }
     }
 
-    /** Takes one step, and keeps its trace for each arrow that this operation has not taken before. */
+    /**
+     * Takes one step. If it is the first step of its operation to cause an arrow, records its trace as the shortest.
+     */
     private void take(Node node, Op op) {
         Machine after = op.step(node.machine()).machine();
         if (after == node.machine()) {
@@ -99,7 +114,8 @@ final class ArrowSearch {
         if (snapshot != null) {
             kernel.restore(snapshot);
             implementation.run(op);
-            // Copy the implementation's permitted choices into the specification's state.
+            // A write to one page of a contpte block may make the block's other PTEs dirty too. Copy any such dirty
+            // bits from the implementation into the specification's state.
             after = implementation.withSpreadDirtyBits(after);
         }
         List<Op> steps = new ArrayList<>(node.steps());

@@ -18,18 +18,19 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The arrows of all state diagrams. For each arrow, and each operation that can take it, there is a shortest
- * {@link ArrowTrace} as proof and example.
+ * Holds the arrows of all state diagrams, with examples. An {@link Arrow} is a change of one object's state, such as a
+ * PTE that goes from "present" to "swap entry". Several operations may cause the same arrow. For each of them there is
+ * one {@link ArrowTrace}: a shortest sequence of steps from boot that ends with that operation causing the arrow.
  *
- * <p>The {@link ArrowSearch} takes a CPU minute, so its result is kept in the resource {@value #FILE}. After a header,
- * each line of that file has three fields, separated by tabs: the arrow, the preset, and the steps with "; " between
- * them.
+ * <p>{@link ArrowSearch} needs a CPU minute to find the traces, so they are stored in the resource {@value #FILE}.
+ * After a header, each line of that file is one trace. Its three fields are separated by tabs: the arrow, the
+ * <em>preset</em> (the machine configuration on which the steps run), and the steps with "; " between them.
  */
 public final class ArrowTraces {
     /** The name of the resource. */
     public static final String FILE = "arrows.tsv";
 
-    /** How many states of each preset the search for {@value #FILE} expands. */
+    /** The search that generates {@value #FILE} expands this many states of each preset. */
     public static final int STATES = 10_000;
 
     /**
@@ -43,12 +44,12 @@ public final class ArrowTraces {
 
     private ArrowTraces() {}
 
-    /** Searches the first {@code states} states of each model-checked preset. */
+    /** Searches each preset that is small enough for model checking, but only its first {@code states} states. */
     public static ArrowTraces search(int states, Progress progress) {
         ArrowTraces found = new ArrowTraces();
         List<Preset> presets = Presets.exhaustible();
         for (int i = 0; i < presets.size(); i++) {
-            progress.at("preset " + (i + 1) + " of " + presets.size(), 0, 0);
+            progress.at("preset " + (i + 1) + " of " + presets.size(), /* steps= */ 0, /* max= */ 0);
             ArrowSearch.run(presets.get(i), states).forEach(found::add);
         }
         return found;
@@ -57,22 +58,23 @@ public final class ArrowTraces {
     /**
      * Reads {@value #FILE}.
      *
-     * @throws IllegalStateException if a step is no longer in its preset
+     * @throws IllegalStateException if the file is out of date, and has a step that its preset no longer allows
      */
     public static ArrowTraces readRecorded() {
         ArrowTraces recorded = new ArrowTraces();
         Map<String, Preset> presets = new HashMap<>();
-        // The alphabet of a preset is the set of all its steps. Here each step is looked up by its text.
-        Map<String, Map<String, Op>> alphabets = new HashMap<>();
+        // For each preset's name, a map from the text of a step to the parsed step.
+        Map<String, Map<String, Op>> stepsByPreset = new HashMap<>();
         for (String line :
                 Resource.text(ArrowTraces.class, FILE).lines().skip(1).toList()) {
             String[] fields = line.split("\t");
             Arrow arrow = Arrow.parse(fields[0]);
             Preset preset = presets.computeIfAbsent(fields[1], Presets::get);
-            Map<String, Op> alphabet = alphabets.computeIfAbsent(preset.name(), unused -> operationsByText(preset));
+            Map<String, Op> stepsByText =
+                    stepsByPreset.computeIfAbsent(preset.name(), unused -> allowedStepsByText(preset));
             List<Op> steps = new ArrayList<>();
             for (String text : fields[2].split("; ")) {
-                Op op = alphabet.get(text);
+                Op op = stepsByText.get(text);
                 if (op == null) {
                     throw new IllegalStateException(
                             preset.name() + " has no step '" + text + "'; run pagetwin spec --search");
@@ -84,7 +86,8 @@ public final class ArrowTraces {
         return recorded;
     }
 
-    private static Map<String, Op> operationsByText(Preset preset) {
+    /** Every step that the preset allows (its alphabet), keyed by the step's text. */
+    private static Map<String, Op> allowedStepsByText(Preset preset) {
         return preset.alphabet().stream().flatMap(List::stream).collect(Collectors.toMap(OpText::of, op -> op));
     }
 
@@ -103,7 +106,7 @@ public final class ArrowTraces {
         return arrows;
     }
 
-    /** One trace for each operation that takes the arrow, in the order of {@link Ops#KINDS}. */
+    /** One trace for each operation that causes the arrow, in the order of {@link Ops#KINDS}. */
     public List<ArrowTrace> tracesOf(Arrow arrow) {
         return List.copyOf(traces.getOrDefault(arrow, Map.of()).values());
     }

@@ -4,7 +4,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** A state diagram. Each follows one kind of object, and ignores the rest of the machine. */
+/**
+ * The state diagrams that pagetwin draws to explain its model. Each diagram shows the states of one kind of object,
+ * such as a PTE, and ignores the rest of the machine. A constant has the title and the introduction that are printed
+ * with its diagram. The diagram's boxes are {@link DiagramState}s.
+ */
 public enum Diagram {
     OVERVIEW("Where a page's tags are", """
             A swap device stores data, but no tags. So the kernel saves a page's tags under its swap slot, and every
@@ -61,7 +65,10 @@ public enum Diagram {
                 .toList();
     }
 
-    /** Why {@code pagetwin linux conform} cannot see these states on Linux; empty if it can. */
+    /**
+     * The command {@code pagetwin linux conform} compares the model with a running kernel. This returns the reason why
+     * it cannot observe this diagram's states in the kernel, or an empty string if it can.
+     */
     public String whyNotCompared() {
         return this == TAG_STORAGE ? "No released kernel has dynamic tag storage." : "";
     }

@@ -20,10 +20,12 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Places each object of a machine's state in a state diagram. There is a diagram for each kind of object: PTEs, pages,
- * swap slots, blocks of tag storage and so on. A diagram consists of boxes and arrows, and a box is a
- * {@link DiagramState}, such as "this PTE is a swap entry". A projection holds the current box of each object. An
- * object has taken an {@link Arrow} in a step if its box differs between the projections before and after.
+ * Says, for one state of the model machine, in which box of a state diagram each object is. There is a diagram for each
+ * kind of object: PTEs, pages, swap slots and so on. A box is a {@link DiagramState}, such as "this PTE is a swap
+ * entry".
+ *
+ * <p>If a step moves an object to another box, the object has followed an {@link Arrow}. {@link #arrowsTo} finds these
+ * arrows by comparing the projections before and after the step.
  */
 public final class Projection {
     /**
@@ -84,7 +86,7 @@ public final class Projection {
     /** Whether the implementation has set {@code PTE_CONT} in some, but not all, PTEs of an address's contpte block. */
     public static boolean hasMixedContBits(RecordedRun.StepSnapshot snapshot, MmId mm, Va va) {
         int blockPtes = snapshot.spec().machine().bounds().cont();
-        // The size of a block is a power of two, so this rounds down to the start of the block.
+        // The size of a block is a power of two, so this rounds down to the start of the block: 21 & -16 is 16.
         int first = va.index() & -blockPtes;
         Map<String, Long> rawPtes = snapshot.implOnly().rawPtes();
         long ptesWithCont = IntStream.range(first, first + blockPtes)
@@ -94,7 +96,7 @@ public final class Projection {
         return ptesWithCont > 0 && ptesWithCont < blockPtes;
     }
 
-    /** The arrow of each object whose state differs in {@code after}, a machine of the same size. */
+    /** The arrow of each object that is in another box in {@code after}. Both machines must have the same size. */
     public List<Arrow> arrowsTo(Projection after) {
         List<Arrow> arrows = new ArrayList<>();
         for (int i = 0; i < states.size(); i++) {
@@ -119,7 +121,8 @@ public final class Projection {
     }
 
     private static DiagramState pteState(Mm mm, Va va) {
-        // While a swap-in fault installs its page, Linux still has the swap entry. The model has already dropped it.
+        // Call.Installing is a swap-in fault that is about to set the PTE. At that point Linux still has the swap
+        // entry, but the model has already dropped it. Show what Linux has.
         if (mm.call() instanceof Call.Installing fault && fault.va().equals(va)) {
             return DiagramState.PTE_SWAP;
         }
@@ -149,6 +152,7 @@ public final class Projection {
         return pte instanceof Pte.Swap swap ? placeOfTags(m, m.cachedAt(swap.slot()), swap.slot()) : null;
     }
 
+    /** Where the tags are, given an address's page in memory and its swap slot. Either may be missing (null). */
     private static @Nullable DiagramState placeOfTags(Machine m, @Nullable Pfn page, @Nullable SlotId slot) {
         boolean saved = slot != null && m.tagStore().saved().has(slot);
         if (page != null && m.page(page).tagged()) {
@@ -181,10 +185,10 @@ public final class Projection {
             // No swap entry is left, so only a page keeps the slot in use.
             return DiagramState.SLOT_PAGE;
         }
-        // The slot has swap entries. It may also be held by a page in the swap cache, or by a fault that bypasses the
-        // cache.
-        boolean isAlsoHeld = m.cachedAt(slot) != null || m.claimed(slot);
-        return isAlsoHeld ? DiagramState.SLOT_BOTH : DiagramState.SLOT_ENTRIES;
+        // The slot has swap entries. It may have a page too: in the swap cache, or in a swap-in fault that bypasses the
+        // cache. Such a fault "claims" the slot.
+        boolean hasPage = m.cachedAt(slot) != null || m.claimed(slot);
+        return hasPage ? DiagramState.SLOT_BOTH : DiagramState.SLOT_ENTRIES;
     }
 
     private static DiagramState savedTagsState(Machine m, SlotId slot) {
@@ -200,8 +204,8 @@ public final class Projection {
     }
 
     /**
-     * The box of a block of dynamic tag storage, which may hold tags or ordinary data. {@code block} is its first
-     * frame.
+     * The box of a block of dynamic tag storage: RAM that holds either the tags of other pages or ordinary data.
+     * {@code block} is its first frame.
      */
     private static DiagramState tagStorageState(Machine m, Pfn block) {
         boolean holdsTagsOfSomePage = !m.users(block).isEmpty();

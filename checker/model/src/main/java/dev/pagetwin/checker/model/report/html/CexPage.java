@@ -22,17 +22,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Renders a run as one self-contained HTML page. The run is usually a counterexample (<em>cex</em> for short), whose
- * last step fails. The page has the verdict and the list of steps. When the reader selects a step, it shows that step's
- * hook calls, the state before and after it, and the design's source. The <em>design</em> is the implementation under
- * test, and its <em>hooks</em> are the methods that the kernel calls.
+ * last step fails.
  *
- * <p>This class collects the values for the template {@code cex}, which lays out everything but the state. The script
- * {@code cex.js} draws the state from the JSON of {@link StateData}. {@link CexPageSteps} builds the list of steps.
+ * <p>The <em>design</em> is the implementation under test, and its <em>hooks</em> are its methods that the kernel
+ * calls. The page has the verdict and the list of steps. For the step that the reader selects, the page shows the hook
+ * calls, the state before and after, and the design's source code.
+ *
+ * <p>This class collects the values for the Mustache template {@code cex}, with {@link CexPageSteps} for the list of
+ * steps. Only the state is not laid out by the template: the script {@code cex.js} draws it, from the JSON of
+ * {@link StateData}.
  */
 public final class CexPage {
     /**
-     * The most differences listed at the top. More would push the hook calls out of view, and the table of the state
-     * marks them all anyway.
+     * How many differences between specification and design are listed at the top. More would push the hook calls out
+     * of view. The table that shows the state marks every difference anyway.
      */
     private static final int DIFFERENCES_SHOWN = 3;
 
@@ -63,7 +66,7 @@ public final class CexPage {
     /**
      * The page of a failure.
      *
-     * @param design the design that was recorded; null if the recording has only the specification's states
+     * @param design the design on which the run was replayed; null if the recording has only the specification's states
      * @param replay the command that replays the failure
      */
     public static CexPage ofFailure(Counterexample cex, RecordedRun recording, @Nullable Design design, String replay) {
@@ -74,12 +77,16 @@ public final class CexPage {
         if (design == null) {
             return page;
         }
-        // Name the lines of the design that have to do with the failure, and then the related files.
+        // First list the design's source lines that have to do with the failure, and then the related files.
         return page.withAdvice(FailureAdvice.placesToLookAt(cex, recording, design))
                 .withAdvice(FailureAdvice.relatedFiles(cex, design));
     }
 
-    /** The page of steps on which a design agrees with the specification. */
+    /**
+     * The page of a run in which the design agrees with the specification.
+     *
+     * @param preset the name of the machine's configuration
+     */
     public static CexPage ofPassing(
             String title, String preset, List<Counterexample.Step> steps, RecordedRun recording, Design design) {
         CexPage page = new CexPage(recording, design);
@@ -92,13 +99,15 @@ public final class CexPage {
         return page;
     }
 
-    /** Adds lines above the source. The page opens at the first source location that any of them names. */
+    /**
+     * Adds hints above the source code. The source code is initially shown at the first location that a hint names.
+     */
     public CexPage withAdvice(List<String> lines) {
         lines.forEach(line -> advice.add(sources.splitIntoLinks(line.strip())));
         return this;
     }
 
-    /** Adds a remark to some steps, by their numbers from 1. */
+    /** Adds a remark to some steps. A key is the number of a step, counted from 1. */
     CexPage withRemarks(Map<Integer, String> remarks) {
         remarks.forEach(stepList::setRemark);
         return this;
@@ -121,7 +130,10 @@ public final class CexPage {
         return Templates.page(CexPage.class, "cex", model, "cex.js", "cex.css");
     }
 
-    /** Adds the top of the page: what has failed, how to replay it, the broken rules, and the first differences. */
+    /**
+     * Adds the top of the page: what has failed, how to replay it, which of the checked rules (properties) are broken,
+     * and the first differences.
+     */
     private void addVerdict(Counterexample cex, String replay) {
         Divergence failure = cex.divergence();
         model.put("failure", true);
@@ -148,6 +160,7 @@ public final class CexPage {
     /** A warning if the states on the page do not show the recorded failure; otherwise empty. */
     private String replayWarning(Divergence recorded) {
         if (design == null) {
+            // In this message, "show" is the command "pagetwin show".
             return "Shown as recorded, not replayed: the states are the specification's. Give show the design to see its own.";
         }
         // This is null if the replay has not failed.
@@ -155,18 +168,17 @@ public final class CexPage {
         if (replayed != null && replayed.step() == recorded.step() && replayed.failure() == recorded.failure()) {
             return "";
         }
-        return "On replay, "
-                + (replayed == null ? "the implementation matches the specification" : "it " + replayed.summary())
-                + ".";
+        String outcome = replayed == null ? "the implementation matches the specification" : "it " + replayed.summary();
+        return "On replay, " + outcome + ".";
     }
 
     /**
-     * Adds the description and root cause from the counterexample's file, why the broken rules exist, and the size of
-     * the machine.
+     * Adds the pane with background information. From the counterexample's file it has the title, the description and
+     * the root cause ({@code why}). It also explains each broken rule, and gives the size of the machine.
      */
     private void addBackground(Counterexample cex) {
-        // An untitled file has a generated title and description, which only repeat its steps.
         String description = cex.description().stream().map(String::strip).collect(Collectors.joining(" "));
+        // If nobody has given the file a title, its title and description are generated, and only repeat its steps.
         model.put("subject", cex.isUntitled() ? "" : cex.title());
         model.put("description", cex.isUntitled() ? "" : description);
         model.put("why", cex.why());
@@ -174,7 +186,10 @@ public final class CexPage {
         model.put("about", CexFacts.footerFields(cex).entrySet());
     }
 
-    /** The link from the report of a whole run to a counterexample's page in the same directory. */
+    /**
+     * The link to a counterexample's page, for the report of the command that found the counterexample. Both pages are
+     * in the same directory.
+     */
     public static RunPage.Found link(Counterexample cex) {
         Divergence divergence = cex.divergence();
         // Name the broken rules. If the failure breaks no rule, name the kind of failure.

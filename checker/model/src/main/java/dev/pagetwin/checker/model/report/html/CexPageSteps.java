@@ -18,8 +18,9 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds the list of steps of a {@link CexPage}. Each step is a map of values for the page's template: the operation,
- * its result, and the calls of <em>hooks</em> (the methods of the design under test that the kernel calls).
+ * Builds the list of steps for {@link CexPage}, the HTML page of a run. Each step becomes a map of values for the
+ * page's template: the operation, its result, and its <em>hook calls</em>. A hook is a method of the design (the
+ * implementation under test) that the kernel calls.
  */
 final class CexPageSteps {
     /**
@@ -52,9 +53,10 @@ final class CexPageSteps {
      * Adds three groups of steps:
      *
      * <ol>
-     *   <li>the steps up to the failure;
-     *   <li>the steps with which the progress check then tried to finish all calls and free all memory;
-     *   <li>the further steps that a program needs to see the failure.
+     *   <li>the steps up to and including the failing step;
+     *   <li>the steps of the <em>progress check</em>, if that check has failed. It runs on after the last step, and
+     *       tries to finish all system calls and to free all memory;
+     *   <li>the further steps that a user program needs to notice the failure.
      * </ol>
      */
     void addStepsOfFailure(Counterexample cex) {
@@ -62,17 +64,19 @@ final class CexPageSteps {
         cex.steps().subList(0, stepCount - 1).forEach(this::addPassingStep);
         Counterexample.Step last = cex.steps().get(stepCount - 1);
         Map<String, Object> failedStep = addStep(last.op(), callsOfNextStep(), /* fails= */ true);
-        String expected = last.result().text();
-        // This is what the implementation has returned.
-        String found = cex.divergence().implResult(expected);
-        // A step can fail by its state although its result is right. Show both results only if they differ.
-        failedStep.put("result", found.equals(expected) ? resultText(last.result()) : found + ", expected " + expected);
+        String specResult = last.result().text();
+        String implResult = cex.divergence().implResult(specResult);
+        // The two results are equal if the step has failed only because the states differ.
+        failedStep.put(
+                "result",
+                implResult.equals(specResult) ? resultText(last.result()) : implResult + ", expected " + specResult);
 
         for (RecordedRun.LaterStep later : recording.progressCheckSteps()) {
             addStep(later.op(), later.calls(), /* fails= */ false);
         }
         addHeadingAbove(stepCount, "The check of progress goes on:");
-        // The end holds the failure's effect on user space (its harm), and the steps that lead to that effect.
+
+        // cex.end() has the third group of steps, and the harm that the program suffers after them.
         Counterexample.End end = cex.end();
         if (end != null && !end.steps().isEmpty()) {
             int first = steps.size();
@@ -102,9 +106,9 @@ final class CexPageSteps {
     /** The hook calls of the step that is added next; null if they were not recorded. */
     private @Nullable TracedStep callsOfNextStep() {
         int number = steps.size() + 1;
+        // A long run is fully recorded only for its last steps. The record begins with the state after firstStep().
         boolean isInRecordedRange = number > recording.firstStep() && number <= recording.lastStep();
-        // The recording may cover only some of the steps. For a step that it covers, a missing entry means that the
-        // step made no calls. For any other step, a missing entry means that the calls are unknown.
+        // Within that range, a missing entry means that the step made no calls. Outside it, the calls are unknown.
         return isInRecordedRange
                 ? recording.calls().getOrDefault(number, TracedStep.EMPTY)
                 : recording.calls().get(number);
@@ -150,8 +154,9 @@ final class CexPageSteps {
     }
 
     /**
-     * A system call or a page fault may take several steps. This marks all but its first step, which the page then
-     * indents. If a step of another call came in between, the resuming step also gets the name of its call.
+     * Marks the steps that continue a kernel call, so that the page can indent them. A kernel call, such as a system
+     * call or a page fault, may take several steps. If a step of another call came in between, the next step of the
+     * interrupted call also gets a label such as "reclaim, from step 4".
      */
     private void groupByCall() {
         Bounds bounds = recording.snapshots().get(0).spec().machine().bounds();

@@ -19,13 +19,17 @@ import java.util.Map;
  * Builds the HTML report of {@code check}, the command that replays stored counterexamples and then runs random tests
  * in each <em>preset</em> (a machine size with a set of allowed operations).
  *
- * <p>The report is a list of {@link Section}s, each with a title, a note, a chart, and the headings and rows of a
- * table. A heading that begins with {@code >} aligns its column to the right.
+ * <p>The report is a list of {@link Section}s. The arguments of a section are its title, a note, a chart, the column
+ * headings of a table, and the table's rows. A heading that begins with {@code >} aligns its column to the right.
  */
 public final class CheckPage {
     private CheckPage() {}
 
-    /** Builds the report, with links to the pages of the counterexamples. Sections that depend on timing come last. */
+    /**
+     * Builds the report, with links to the pages of the counterexamples. Sections that depend on timing come last.
+     *
+     * @param throughput the speed of the search over time
+     */
     public static RunPage of(CheckReport report, List<Found> cexLinks, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
         sections.add(SharedSections.propertiesSection(report.coverage().preconditions()));
@@ -43,7 +47,8 @@ public final class CheckPage {
     }
 
     private static Section operationsSection(Coverage coverage) {
-        // The chart counts the steps that succeeded (taken) or returned an error (failed), but not the rejected steps.
+        // The chart counts the steps that succeeded (taken) or returned an error (failed). It leaves out the rejected
+        // steps, which did not run because their precondition did not hold.
         Map<String, Long> timesRun = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
         Ops.KINDS.forEach(kind -> {
@@ -64,9 +69,9 @@ public final class CheckPage {
     }
 
     /**
-     * A grid with a cell for each <em>race</em>: an operation that runs while an activity, such as a page's writeback,
-     * is in progress. {@link InFlight#ALL} lists the activities. The table lists the possible races that never
-     * occurred.
+     * The section on races. A <em>race</em> is an operation that runs while an activity, such as a page's writeback, is
+     * in progress. The chart is a grid with a row for each activity of {@link InFlight#ALL}, and a column for each
+     * operation. The table lists the possible races that never occurred.
      */
     private static Section racesSection(RaceCoverage races) {
         List<String> activityNames = InFlight.ALL.stream().map(InFlight::name).toList();
@@ -102,8 +107,9 @@ public final class CheckPage {
     }
 
     /**
-     * The section on the replayed counterexamples. If the user has chosen a design, it lists the counterexamples that
-     * the design fails. Otherwise it says which seeded bugs were reproduced.
+     * The section on the replayed counterexamples. If the user has chosen a design (another implementation to test), it
+     * lists the counterexamples that this design fails. Otherwise each counterexample was replayed with the
+     * deliberately planted ("seeded") bug that it is about, and the section says which of these bugs were caught.
      */
     private static Section replaySection(CheckReport report) {
         boolean checksChosenDesign = report.replayed().ranOnChosenDesign();

@@ -16,8 +16,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Builds the HTML report of {@code explore}, the command that visits every reachable state of some <em>presets</em>
  * (machine sizes with sets of allowed operations). Each {@link ExplorationResult} is the search of one preset.
  *
- * <p>The report is a list of {@link Section}s, each with a title, a note, a chart, and the headings and rows of a
- * table. A heading that begins with {@code >} aligns its column to the right.
+ * <p>The report is a list of {@link Section}s. The arguments of a section are its title, a note, a chart, the column
+ * headings of a table, and the table's rows. A heading that begins with {@code >} aligns its column to the right.
  */
 public final class ExplorePage {
     private ExplorePage() {}
@@ -35,7 +35,10 @@ public final class ExplorePage {
         return new RunPage("explore", report.verdictLine(), notes, cexLinks, sections, report.json());
     }
 
-    /** The size of each preset's search. A state is <em>stuck</em> if no operation changes anything in it. */
+    /**
+     * The size of each preset's search. A <em>transition</em> is a step from one state to another. A state is
+     * <em>stuck</em> if no operation changes anything in it.
+     */
     private static Section statesSection(ExploreReport report) {
         Map<String, Long> states = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
@@ -59,6 +62,7 @@ public final class ExplorePage {
                 rows);
     }
 
+    /** A curve for each preset. The depth of a state is the least number of steps that lead to it from boot. */
     private static Section depthsSection(ExploreReport report) {
         Map<String, List<Point>> curves = new LinkedHashMap<>();
         for (ExplorationResult row : report.rows()) {
@@ -77,24 +81,26 @@ public final class ExplorePage {
                 SharedSections.NO_ROWS);
     }
 
+    /** A grid with a row for each preset and a column for each operation, and a table of each operation's total. */
     private static Section operationsByPresetSection(ExploreReport report) {
-        // Each preset's taken() maps an operation to how often it ran. Add these counts up over all presets.
+        // How often each operation ran, added up over all presets.
         Map<String, Long> totals = new TreeMap<>();
-        report.rows()
-                .forEach(row -> row.countsByOperation().forEach((name, count) -> totals.merge(name, count, Long::sum)));
+        for (ExplorationResult row : report.rows()) {
+            row.countsByOperation().forEach((name, count) -> totals.merge(name, count, Long::sum));
+        }
         List<String> presets = report.rows().stream()
                 .map(row -> row.settings().preset().name())
                 .toList();
         List<List<Plots.Cell>> cells = new ArrayList<>();
         for (ExplorationResult row : report.rows()) {
-            List<Plots.Cell> line = new ArrayList<>();
+            List<Plots.Cell> cellsOfPreset = new ArrayList<>();
             for (String op : totals.keySet()) {
-                line.add(operationCell(
+                cellsOfPreset.add(operationCell(
                         row.settings().preset().name(),
                         op,
                         row.countsByOperation().get(op)));
             }
-            cells.add(line);
+            cells.add(cellsOfPreset);
         }
         return new Section(
                 "Operations in each preset",

@@ -11,12 +11,21 @@ import java.util.function.ToDoubleFunction;
  * Draws the charts of the HTML reports. Each method returns the text of an SVG image, whose {@code label} describes it
  * to screen readers.
  *
- * <p>The first argument of each {@link Svg} method is a CSS class, or empty. The class "dim" is for less important
- * text, "bar-a" for a filled bar, and "bar-b" for an outline. The last argument of {@code svg.rect} is a tooltip. In
- * {@code svg.text}, "start", "middle" or "end" says which part of the text lies at the given position.
+ * <p>The {@link Svg} methods are called with these arguments:
+ *
+ * <ul>
+ *   <li>{@code svg.rect(cssClass, x, y, width, height, tooltip)}
+ *   <li>{@code svg.text(cssClass, x, y, anchor, text)}. The anchor says which part of the text lies at x: its "start",
+ *       "middle" or "end"
+ * </ul>
+ *
+ * <p>The CSS class is "bar-a" for a filled bar, "bar-b" for an outline, "dim" for less important text, and empty for
+ * normal text.
  */
 public final class Plots {
-    // All sizes are in pixels. Bar charts:
+    // All sizes are in pixels.
+
+    // Bar charts. Each row has a name, a bar, and then the text of a value or of a pair of values.
     private static final double ROW_HEIGHT = 16;
     private static final double BAR_HEIGHT = 11;
     private static final double NAMES_WIDTH = 230;
@@ -24,7 +33,7 @@ public final class Plots {
     private static final double VALUE_WIDTH = 90;
     private static final double PAIR_OF_VALUES_WIDTH = 110;
 
-    // Grids:
+    // Grids: the side of a cell, and the margins for the row names and the column numbers.
     private static final double CELL_SIZE = 15;
     private static final double GRID_LEFT = 190;
     private static final double GRID_TOP = 20;
@@ -212,8 +221,11 @@ public final class Plots {
     }
 
     /**
-     * Writes the name of a curve beside its end. So that names do not cover each other, the chart is divided into rows
-     * of one text height. If the row at the curve's end has a name already, the name moves up to a free row.
+     * Writes the name of a curve beside its end. To keep names from covering each other, the chart is divided into rows
+     * that are {@link #TEXT_HEIGHT} high. If the row at the curve's end has a name already, the name moves up to a free
+     * row.
+     *
+     * @param usedTextRows the numbers ({@code y / TEXT_HEIGHT}) of the rows that have a name; this method adds one
      */
     private static void drawName(Svg svg, String name, Point end, Set<Long> usedTextRows) {
         long y = Math.round(end.y());

@@ -20,23 +20,23 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Supplies the source pane of a {@link CexPage}. The page passes each of its texts through {@link #splitIntoLinks},
- * which turns every <em>place</em> in it, such as {@code BySlot.java:21}, into a link. In the end,
- * {@link #readExcerpts} finds the files and returns the lines around those places.
+ * Finds the source code that the HTML page of a run ({@link CexPage}) shows. A <em>place</em> is a source location such
+ * as {@code BySlot.java:21}. The page first passes each of its texts through {@link #splitIntoLinks}, which turns every
+ * place into a link. Then {@link #readExcerpts} finds the files, and returns the lines around those places.
  */
 final class SourceExcerpts {
-    /** A Java file, perhaps with directories (group 1), and perhaps a line (group 2). */
+    /** Matches {@code mm/Unuse.java:21}. Group 1 is the file, with any directories. Group 2 is the optional line. */
     private static final Pattern PLACE = Pattern.compile("((?:[\\w-]+/)*[\\w$]+\\.java)(?::([0-9]{1,9}))?");
 
-    /** The lines on each side of a place: together about one screen. */
+    /** How many lines are shown above and below a place. Together they fill about one screen. */
     private static final int CONTEXT_LINES = 20;
 
-    /** The lines that are shown of a file which is named without a line. */
-    private static final int LINES_OF_WHOLE_FILE = 200;
+    /** If a place has no line number, this many lines from the top of its file are shown. */
+    private static final int LINES_FROM_TOP = 200;
 
     /**
-     * How many parents of a class path entry are tried. Gradle's {@code build/classes/java/main} is this far below its
-     * project.
+     * How many parent directories the search for a project's root tries. With Gradle, the class path has
+     * {@code build/classes/java/main}, which is four levels below the root.
      */
     private static final int LEVELS_UP = 4;
 
@@ -46,7 +46,7 @@ final class SourceExcerpts {
     /** Where a project may keep its sources. */
     private static final List<String> SOURCE_ROOTS = List.of("", "src/main/java", "src/test/java", "src");
 
-    /** A piece of text. If it is a place, it has that place's file and line. Otherwise its file is empty. */
+    /** A piece of a text: either a place with its file and line, or plain text, for which {@code file} is empty. */
     record Piece(String text, String file, int line) {
         static Piece plain(String text) {
             return new Piece(text, "", NO_LINE);
@@ -59,6 +59,7 @@ final class SourceExcerpts {
     /** What is shown of a file. {@code origin} is the file's path, or a message that says why no lines can be shown. */
     record Excerpt(String file, String origin, List<Line> lines) {}
 
+    /** The implementation under test; null if it is not loaded. */
     private final @Nullable Design design;
 
     /** The lines that have been linked, by file. */
@@ -71,14 +72,16 @@ final class SourceExcerpts {
     /** Splits a text into its places and the rest, and remembers the places. */
     List<Piece> splitIntoLinks(String text) {
         List<Piece> pieces = new ArrayList<>();
-        int end = 0;
-        for (Matcher place = PLACE.matcher(text); place.find(); end = place.end()) {
+        int end = 0; // of the previous place
+        Matcher place = PLACE.matcher(text);
+        while (place.find()) {
             String file = String.valueOf(place.group(1));
             String digits = place.group(2);
             int line = digits == null ? NO_LINE : Integer.parseInt(digits);
             linesByFile.computeIfAbsent(file, name -> new TreeSet<>()).add(line);
             pieces.add(Piece.plain(text.substring(end, place.start())));
             pieces.add(new Piece(place.group(), file, line));
+            end = place.end();
         }
         pieces.add(Piece.plain(text.substring(end)));
         return pieces;
@@ -91,7 +94,8 @@ final class SourceExcerpts {
         return excerpts;
     }
 
-    private Excerpt excerpt(String file, NavigableSet<Integer> places) {
+    /** The lines to show of one file. {@code linkedLines} are the line numbers of the file's places. */
+    private Excerpt excerpt(String file, NavigableSet<Integer> linkedLines) {
         Path path = find(file);
         if (path == null) {
             return new Excerpt(file, "Found no " + file + " near the class path or the working directory.", List.of());
@@ -104,16 +108,18 @@ final class SourceExcerpts {
         } catch (IOException e) {
             return new Excerpt(file, path + " cannot be read: " + Output.reason(e), List.of());
         }
-        if (places.last() > text.size()) {
-            return new Excerpt(file, path + " has no line " + places.last() + ". Compile it again.", List.of());
+        if (linkedLines.last() > text.size()) {
+            // The source has changed since it was compiled.
+            return new Excerpt(file, path + " has no line " + linkedLines.last() + ". Compile it again.", List.of());
         }
         List<Line> lines = new ArrayList<>();
         int previous = 0;
         for (int number = 1; number <= text.size(); number++) {
-            boolean isNear = !places.subSet(number - CONTEXT_LINES, number + CONTEXT_LINES + 1)
+            boolean isNearPlace = !linkedLines
+                    .subSet(number - CONTEXT_LINES, number + CONTEXT_LINES + 1)
                     .isEmpty();
-            boolean isInOpening = places.contains(NO_LINE) && number <= LINES_OF_WHOLE_FILE;
-            if (isNear || isInOpening) {
+            boolean isInShownTop = linkedLines.contains(NO_LINE) && number <= LINES_FROM_TOP;
+            if (isNearPlace || isInShownTop) {
                 lines.add(new Line(
                         number, text.get(number - 1).replace("\t", "    "), /* followsGap= */ number > previous + 1));
                 previous = number;
@@ -123,22 +129,21 @@ final class SourceExcerpts {
     }
 
     /**
-     * Looks for a source file; null if it is not found. A stack frame has only the file's name, so for a user's design
-     * this tries:
+     * Looks for a source file; null if it is not found.
      *
-     * <ol>
-     *   <li>the directories from which the design was compiled;
-     *   <li>each entry of its class path, the working directory, and their parents. Below each of these, it tries every
-     *       combination of one of the {@link #SOURCE_ROOTS} and a package of the design's classes.
-     * </ol>
+     * <p>A file that the user wrote is known only by its bare name, from a stack frame. The directories from which the
+     * design was compiled are tried first. If that fails, the root of the user's project is guessed: each class path
+     * entry and the working directory are tried, each with its parents. {@link #findIn} searches below each guess.
      *
-     * <p>A file of pagetwin is looked for in the same way, starting from the checkout.
+     * <p>For one of pagetwin's own files, the guesses are pagetwin's directory and the working directory, again with
+     * their parents.
      */
     private @Nullable Path find(String file) {
         List<Path> startDirectories = new ArrayList<>();
+        // The packages of the design's classes and their superclasses, as directories such as "com/example".
         Set<String> packages = new LinkedHashSet<>();
         DesignOrigin origin = design == null ? DesignOrigin.BUILT_IN : design.origin();
-        // A file of pagetwin is named with its directories, and a built-in design has no loaded classes.
+        // Only a user's design has classes that were loaded at run time. Only pagetwin's own files have a '/'.
         boolean isFileOfUsersDesign = !origin.classes().isEmpty() && !file.contains("/");
         if (isFileOfUsersDesign) {
             for (Path directory : origin.sourceDirectories()) {
@@ -171,6 +176,7 @@ final class SourceExcerpts {
         return null;
     }
 
+    /** Tries {@code project/root/package/file} for each package and each of the {@link #SOURCE_ROOTS}. */
     private static @Nullable Path findIn(Path project, Set<String> packages, String file) {
         for (String packageDirectory : packages) {
             for (String root : SOURCE_ROOTS) {

@@ -13,25 +13,28 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The JSON from which {@code cex.js} draws the state before and after any step.
+ * The states of a run, for its HTML report. This record is embedded in the page as JSON. From that JSON, the script
+ * {@code cex.js} draws the state before and after any step.
  *
  * @param from the first step with a recorded state; 0 is boot
  * @param to the last step with a recorded state
- * @param isReadable whether the design's state can be read after the last step
- * @param objects the PTEs, pages, slots and so on that change between these steps
- * @param leftOut by step, the number of further objects that it changes
+ * @param isReadable whether the implementation's state could be read after the last step
+ * @param objects the history of each PTE, page, slot and so on that changes between these steps
+ * @param leftOut for each step number, how many objects change in that step but are missing from {@code objects}
  */
 record StateData(int from, int to, boolean isReadable, List<Timeline> objects, Map<Integer, Integer> leftOut) {
-    /** The page leaves out further objects. A step such as a fork of 1,024 pages would otherwise add megabytes. */
+    /** The most objects on the page. Without a limit, a step such as a fork of 1,024 pages would add megabytes. */
     private static final int MAX_OBJECTS = 200;
 
     /**
-     * The values of one object. An attribute is one text if both sides agree, and else a list of two: the
-     * specification's and the design's.
+     * The history of one object. An object has several attributes, such as a page's tags. If specification and
+     * implementation agree on an attribute, its value is a string. Otherwise its value is a list of two strings: first
+     * the specification's, then the implementation's.
      *
      * @param isEvent whether a value lasts only for its step, as a TLB flush does
      * @param isSuspect whether the failure is about this object
-     * @param values all attributes, at first and after each step that changes any, by step
+     * @param values maps a step number to the values of all attributes after that step. It has an entry for the first
+     *     recorded state, and for each step that changes the object
      */
     record Timeline(String name, String kind, boolean isEvent, boolean isSuspect, Map<Integer, List<Object>> values) {}
 
@@ -45,7 +48,8 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
                 object.changes().forEach(change -> leftOut.merge(change.step(), 1, Integer::sum));
             }
         }
-        // A timeline that sums up many pages comes first. A call in progress matters least, and comes last.
+        // Objects that cover many pages, such as contpte blocks, come first. Kernel calls in progress matter least, and
+        // come last. In both comparisons, false sorts before true.
         Comparator<ObjectTimeline> displayOrder = Comparator.comparing(
                         (ObjectTimeline object) -> !object.kind().isSummary())
                 .thenComparing(object -> object.kind() == TimelineKind.CALL);
@@ -59,19 +63,20 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
 
     private static Timeline timeline(ObjectTimeline object, RecordedRun recording) {
         Map<Integer, List<Object>> values = new TreeMap<>();
-        values.put(recording.firstStep(), attributes(object.changes().get(0).before()));
-        object.changes().forEach(change -> values.put(change.step(), attributes(change.after())));
+        values.put(recording.firstStep(), jsonValues(object.changes().get(0).before()));
+        object.changes().forEach(change -> values.put(change.step(), jsonValues(change.after())));
         return new Timeline(
                 object.name(),
                 object.kind().words(),
-                object.kind() == TimelineKind.TLB,
-                recording.focus().isAbout(object.symbols()),
+                /* isEvent= */ object.kind() == TimelineKind.TLB,
+                /* isSuspect= */ recording.focus().isAbout(object.symbols()),
                 values);
     }
 
-    private static List<Object> attributes(List<ObjectTimeline.Attribute> attributes) {
+    private static List<Object> jsonValues(List<ObjectTimeline.Attribute> attributes) {
         List<Object> texts = new ArrayList<>();
         for (ObjectTimeline.Attribute attribute : attributes) {
+            // impl() is null if the implementation agrees with the specification.
             String impl = attribute.impl();
             texts.add(impl == null ? attribute.spec() : List.of(attribute.spec(), impl));
         }

@@ -40,7 +40,7 @@ public final class Svg {
     /** Formats a number with at most two decimals, independent of locale. */
     static String number(double value) {
         String fixed = String.format(Locale.ROOT, "%.2f", value);
-        // Remove trailing zeros, and the point if no decimals remain.
+        // Remove trailing zeros, and the point if no decimals remain: 2.50 becomes 2.5, and 20.00 becomes 20.
         return fixed.contains(".") ? fixed.replaceFirst("\\.?0+$", "") : fixed;
     }
 

@@ -12,12 +12,13 @@ import java.util.Set;
  * model ({@link ModelPages}) and a running kernel can produce this form, so it is used to compare the two, and to print
  * either.
  *
- * <p>It leaves out details in which the two may differ: the numbers of frames and slots, data and tag values, and young
- * bits. {@code PTE_CONT} and the dirty bits are there only if the caller adds them.
+ * <p>This form leaves out details in which model and kernel may differ: page frame numbers, slot numbers, the values of
+ * data and tags, and young bits. {@link ModelPages} does not set the flags for {@code PTE_CONT} and the dirty bits.
+ * Code that needs these flags adds them with {@link #with}.
  *
  * @param pte the kind of entry in the page table
  * @param folio the kind of folio that holds the content
- * @param mapcount the number of PTEs of all processes that map the same page; 0 unless this PTE maps a normal page
+ * @param mapcount how many PTEs of all processes map the same page; 0 if this PTE is not present, or maps the zero page
  * @param swapCount the number of swap entries of all processes for the page's slot; 0 if it has no slot
  */
 public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcount, int swapCount) {
@@ -64,6 +65,7 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
         PMD("PMD"),
         /** The PTE is accessible, and has the tagged memory attribute. */
         TAGGED_PTE("tagged-pte"),
+        /** The folio has more than one page. */
         LARGE("large"),
         /** {@code PageAnonExclusive}, or the same bit of a swap or migration entry. */
         EXCLUSIVE("exclusive"),
@@ -77,7 +79,7 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
          * flag.
          */
         CONT("PTE_CONT"),
-        /** {@code pte_dirty}, which holds for a whole contpte block if it holds for one of its PTEs. */
+        /** {@code pte_dirty}. If one PTE of a contpte block is dirty, all PTEs of the block count as dirty. */
         DIRTY_PTE("dirty-pte"),
         DIRTY_FOLIO("PG_dirty");
 
@@ -87,7 +89,7 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
             this.text = text;
         }
 
-        /** The flag's word among {@link AbstractPage#words}. */
+        /** The text that stands for this flag in {@link AbstractPage#words}. */
         public String text() {
             return text;
         }
@@ -107,7 +109,7 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
         return of(pte, resident ? Backing.RESIDENT : Backing.NO_FOLIO);
     }
 
-    /** This page with a swap slot that has this swap count. */
+    /** A copy of this page with the state of its swap slot: the swap count, and whether tags are saved for the slot. */
     public AbstractPage withSlot(int count, boolean savedTags) {
         return new AbstractPage(pte, folio, flags, mapcount, count).with(Flag.SAVED_TAGS, savedTags);
     }

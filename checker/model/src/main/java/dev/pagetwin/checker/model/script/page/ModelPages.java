@@ -14,13 +14,14 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Reads the state of one virtual page from a state of the specification, as an {@link AbstractPage}. The result is
- * printed in the transcript of a step file, or compared with the page of a running kernel.
+ * Describes one virtual page in the specification's state ({@link Machine}) as an {@link AbstractPage}: the kind of its
+ * PTE and folio, with their flags and counts. The description is printed when a user runs hand-written steps, or is
+ * compared with the same page in a running kernel.
  */
 public final class ModelPages {
     private ModelPages() {}
 
-    /** The state of an address in the model. Every address of a process that does not exist is empty. */
+    /** The state of the page at {@code va} in process {@code mm}. If that process does not exist, the page is empty. */
     public static AbstractPage pageAt(Machine m, MmId mm, Va va) {
         if (!m.alive(mm)) {
             return AbstractPage.EMPTY;
@@ -41,7 +42,7 @@ public final class ModelPages {
             return withSlotState(swapped, m, swap.slot());
         }
         if (pte instanceof Pte.Migration migration) {
-            // Only an anonymous page can be exclusive. A shmem page is recognised by its file offset.
+            // Only an anonymous page can be exclusive. An address is anonymous if it has no offset in the shmem file.
             boolean isAnonymous = m.offset(mm, va) == null;
             boolean exclusive = migration.exclusive() && isAnonymous;
             return AbstractPage.absent(Entry.MIGRATION_ENTRY, /* resident= */ true)
@@ -56,8 +57,8 @@ public final class ModelPages {
     private static AbstractPage ofPresentPte(Machine m, Pte.Present pte) {
         Pfn page = pte.page();
         Folio folio = m.folio(page);
-        Backing anonymous = folio.lazyFree() ? Backing.LAZYFREE : Backing.ANON;
-        Backing backing = m.file().holds(page) ? Backing.SHMEM : anonymous;
+        Backing backingIfAnonymous = folio.lazyFree() ? Backing.LAZYFREE : Backing.ANON;
+        Backing backing = m.file().holds(page) ? Backing.SHMEM : backingIfAnonymous;
         AbstractPage mapped = AbstractPage.of(Entry.of(pte.prot()), backing)
                 .with(Flag.TAGGED_PTE, pte.exposesTags())
                 .with(Flag.LARGE, folio.large())
@@ -74,7 +75,9 @@ public final class ModelPages {
         return m.file().resident(offset) != null || (slot != null && m.cachedAt(slot) != null);
     }
 
-    /** The page with the swap count and saved tags that a slot has in the model; unchanged if the slot is null. */
+    /**
+     * Adds to a page the swap count of its slot, and whether tags are saved for that slot. A null slot adds nothing.
+     */
     private static AbstractPage withSlotState(AbstractPage page, Machine m, @Nullable SlotId slot) {
         if (slot == null) {
             return page;

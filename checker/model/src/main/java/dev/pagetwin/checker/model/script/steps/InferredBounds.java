@@ -23,9 +23,16 @@ import java.util.Set;
  * predefined machine. The machine must hold everything that the steps name or allocate. For example, a step with
  * {@code mm=B va=v3} needs two processes and four virtual pages.
  *
- * <p>{@link #infer} raises the sizes in stages: for the arguments that steps give, for the file's own settings, for the
- * arguments that steps omit, and for a {@code finish} line, which finishes the calls in progress. Then it rounds the
- * sizes up to whole folios.
+ * <p>The sizes of a machine are called its <em>bounds</em>. {@link #infer} starts from the smallest machine, and
+ * enlarges it in stages:
+ *
+ * <ol>
+ *   <li>for the arguments that the steps give;
+ *   <li>for the sizes that the file sets on its {@code bounds} line;
+ *   <li>for the arguments that the steps omit, such as the frame that a fault allocates;
+ *   <li>for a {@code finish} line, which runs all calls in progress to their end;
+ *   <li>to a whole number of folios.
+ * </ol>
  */
 final class InferredBounds {
     /** The largest machine that a step file can describe. */
@@ -50,17 +57,18 @@ final class InferredBounds {
     private static final Bounds WITH_ALL_DEVICES =
             new Bounds(1, 1, 1, /* slots= */ MAX_DEVICES, 1, 1, 1, Profile.DEFAULT).withDevices(MAX_DEVICES);
 
-    /** The groups of operations (paths) that need large folios. */
-    private static final Set<String> LARGE_PATHS = Set.of("large", "large-swap-in", "pmd", "collapse", "split");
+    /** The operations that need large folios, by the part of their name before the dot (their path). */
+    private static final Set<String> LARGE_FOLIO_PATHS = Set.of("large", "large-swap-in", "pmd", "collapse", "split");
 
     private final Map<MachineSize, Integer> sizes = new EnumMap<>(MachineSize.class);
 
     private InferredBounds() {}
 
     /**
-     * Infers the sizes, by their names on a bounds line. An optional size is left out if it has its default.
+     * Returns the sizes, keyed by the names that a {@code bounds} line uses, such as {@code pages}. An optional size is
+     * left out if it has its default.
      *
-     * @param settings the sizes that the file gives itself
+     * @param settings the sizes on the file's {@code bounds} line, by the same names
      */
     static Map<String, Integer> infer(List<WrittenLine> lines, Map<String, Word> settings) throws CexException {
         List<WrittenStep> steps = WrittenLine.steps(lines);
@@ -94,21 +102,22 @@ final class InferredBounds {
     }
 
     /**
-     * Adds a tag value that no step uses. At boot, all frames hold the highest tag. If a step stored that same tag, a
-     * stale tag could not be told from a stored tag.
+     * Adds one more tag value, which no step uses. At boot, every frame is filled with the highest tag value. If a step
+     * stored that same value, nobody could tell the stored tag from a tag that is left over from boot.
      */
     private void addSpareTag() {
         raiseTo(MachineSize.TAGS, Math.min(sizes.getOrDefault(MachineSize.TAGS, 2) + 1, LARGEST.tags()));
     }
 
     /**
-     * Copies the file's settings for {@code cont}, {@code order} and {@code devices}, because other sizes depend on
-     * them.
+     * Copies three sizes from the file's {@code bounds} line, because other sizes depend on them: {@code cont} (the
+     * PTEs in a contpte block), {@code order} (the largest folio order) and {@code devices} (the swap devices).
      */
     private void includeSettings(Map<String, Word> settings) throws CexException {
         includeSetting(settings, MachineSize.CONT, MAX_CONT);
-        if (sizes.containsKey(MachineSize.ORDER)) {
-            // The steps use large folios. Make these folios at least as large as a contpte block.
+        boolean stepsUseLargeFolios = sizes.containsKey(MachineSize.ORDER);
+        if (stepsUseLargeFolios) {
+            // Make the folios at least as large as a contpte block. For a block of 16 PTEs, that is order 4.
             int blockOrder = Integer.numberOfTrailingZeros(sizes.getOrDefault(MachineSize.CONT, 1));
             raiseTo(MachineSize.ORDER, Math.min(blockOrder, Bounds.MAX_ORDER));
         }
@@ -132,21 +141,22 @@ final class InferredBounds {
         sizes.remove(MachineSize.DEVICES, 1);
     }
 
+    /** If the file gives this size, uses the file's value, which must be from 1 to {@code max}. */
     private void includeSetting(Map<String, Word> settings, MachineSize size, int max) throws CexException {
         Word given = settings.get(size.key());
         if (given != null) {
-            // Parse the word as a number from 1 to max.
             sizes.put(size, given.parseNumber(1, max));
         }
     }
 
     /** Makes room for each id, value and range that a step names. */
     private void includeGiven(WrittenStep step) throws CexException {
-        if (LARGE_PATHS.contains(step.kind().path())) {
+        if (LARGE_FOLIO_PATHS.contains(step.kind().path())) {
             raiseTo(MachineSize.ORDER, 1);
         }
         if (step.kind().type() == TagRange.class) {
-            // This operation tags one of several named parts of a page. The parts differ only with enough granules.
+            // TagRange tags a named part of a page. With too few granules (tags per page), some parts would be the
+            // same.
             raiseTo(MachineSize.GRANULES, 4);
         }
         int length = rangeLength(step);
@@ -154,7 +164,7 @@ final class InferredBounds {
             int value = givenNumber(step, arg);
             MachineSize size = MachineSize.limiting(arg);
             if (arg.name().equals("objects")) {
-                // This argument divides a page into objects, each with its own tag. So each needs a granule.
+                // objects=3 divides a page into 3 heap objects, each with its own tag. So the page needs 3 granules.
                 raiseTo(MachineSize.GRANULES, value);
             } else if (size == MachineSize.VAS || size == MachineSize.OFFSETS) {
                 // The value is the start of a range, and the whole range must fit.
@@ -163,7 +173,7 @@ final class InferredBounds {
                 // An operation with an order works on large folios, which have at least order 1.
                 raiseTo(size, Math.max(1, value));
             } else if (size != null) {
-                // Ids and values count from 0.
+                // Ids and values count from 0, so slot=s2 needs 3 slots.
                 raiseTo(size, value + 1);
             }
         }
@@ -180,7 +190,8 @@ final class InferredBounds {
                 // The step may allocate frames or slots for a whole folio.
                 increase(size, folioPages());
             } else if (arg.name().equals("child") || arg.name().equals("to")) {
-                // A fork needs one more process, since its length is 1. An mremap needs addresses for its whole range.
+                // "child" is the new process of a fork. A fork has no range, so rangeLength is 1: one more process.
+                // "to" is the destination of an mremap, which needs as many more addresses as its range has.
                 increase(size, rangeLength(step));
             }
         }

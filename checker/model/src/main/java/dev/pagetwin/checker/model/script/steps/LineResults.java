@@ -22,12 +22,20 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Collects the lines of a {@link StepFile} that did not do what their author probably meant. There are three kinds: a
- * line whose result is not the one written after its {@code =}, a line that fails with an errno although no result is
- * written, and a line that the kernel ignores.
+ * Collects the lines of a {@link StepFile} (a file of hand-written steps) that did not do what their author probably
+ * meant. A line may end with {@code =} and the result that the author expects. Three kinds of line are collected:
+ *
+ * <ul>
+ *   <li>a line that gives another result than the expected result;
+ *   <li>a line that has no expected result, and fails with an errno;
+ *   <li>a line that has no expected result, and changes nothing because the kernel ignores the request.
+ * </ul>
  */
 public final class LineResults {
-    /** The calls that the kernel never ignores: if one changes nothing, the state already was what it asks for. */
+    /**
+     * The system calls that the kernel never ignores. Such a call may still change nothing, like a munmap of a range
+     * that is not mapped. But then the caller has what it asked for, so the line is not reported.
+     */
     private static final Set<Class<? extends Op>> NEVER_IGNORED = Set.of(
             Munmap.class, Mprotect.class, Mremap.class, Mlock.class, Munlock.class, Punch.class, Ptrace.Poke.class);
 
@@ -48,14 +56,15 @@ public final class LineResults {
             }
         } else if (result instanceof Result.Failed) {
             linesWithErrno.add(subject + " " + result.text());
-        } else if (mayBeIgnored(step) && withoutExpectedContents(before).equals(withoutExpectedContents(after))) {
+        } else if (mayBeIgnored(step) && isUnchanged(before, after)) {
             boolean pageout = op instanceof Madvise madvise && madvise.advice() == Advice.PAGEOUT;
             linesWithoutEffect.add(subject + " changes nothing" + (pageout ? " (to swap, use the reclaim steps)" : ""));
         }
     }
 
     /**
-     * Whether a step is a request that the kernel may ignore, such as advice. Observations and memory accesses are not.
+     * Whether a step is a request that the kernel may ignore, such as a madvise. A step that only reads state
+     * ({@code OBSERVATION}) is no request. Neither is a memory access in which no kernel code runs ({@code HARDWARE}).
      */
     private static boolean mayBeIgnored(WrittenStep step) {
         return !NEVER_IGNORED.contains(step.kind().type())
@@ -64,9 +73,15 @@ public final class LineResults {
     }
 
     /**
-     * The state without the model's record of what each address should read. {@code MADV_FREE} changes that record even
-     * where the kernel ignores the call.
+     * Whether the kernel's state is the same in both machines. For its checks, the model also records what a read of
+     * each address should return. That record is not compared, because {@code MADV_FREE} changes it even where the
+     * kernel ignores the call.
      */
+    private static boolean isUnchanged(Machine before, Machine after) {
+        return withoutExpectedContents(before).equals(withoutExpectedContents(after));
+    }
+
+    /** Empties each process's record of what its reads should return. The model calls that record the ghost. */
     private static Machine withoutExpectedContents(Machine machine) {
         Machine stripped = machine;
         for (MmId mm : machine.mms().keys()) {
@@ -82,12 +97,12 @@ public final class LineResults {
         return wrongResult;
     }
 
-    /** Describes each line without an expected result that the kernel has passed over. */
+    /** Describes each line that the kernel has ignored, unless the line has an expected result. */
     public List<String> linesWithoutEffect() {
         return linesWithoutEffect;
     }
 
-    /** Describes each line without an expected result that has given an errno. */
+    /** Describes each line that has failed with an errno, unless the line has an expected result. */
     public List<String> linesWithErrno() {
         return linesWithErrno;
     }

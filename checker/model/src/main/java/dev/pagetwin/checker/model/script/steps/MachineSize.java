@@ -6,7 +6,7 @@ import dev.pagetwin.spec.state.Va;
 import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The sizes of the model machine that {@link InferredBounds} chooses for a step file. */
+/** The sizes of the model machine. {@link InferredBounds} chooses their values for a file of hand-written steps. */
 enum MachineSize {
     /** The number of processes. */
     MMS,
@@ -18,7 +18,7 @@ enum MachineSize {
     SLOTS,
     /** The number of swap devices. */
     DEVICES,
-    /** The number of tags in a page. */
+    /** The number of granules in a page. A granule is the piece of memory that has one tag. */
     GRANULES,
     /** The number of pages in the shmem file. */
     OFFSETS,
@@ -36,7 +36,10 @@ enum MachineSize {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** The size that limits the values of an operation's argument; null if no size does. */
+    /**
+     * The size that limits the values of an operation's argument; null if no size does. For example, {@code slot=s2} is
+     * valid only if {@link #SLOTS} is at least 3.
+     */
     static @Nullable MachineSize limiting(OpKind.Arg arg) {
         return switch (arg.name()) {
             case "mm", "child" -> MMS;
@@ -51,6 +54,7 @@ enum MachineSize {
         };
     }
 
+    /** Arguments that are frames or addresses have various names, so they are recognised by their type. */
     private static @Nullable MachineSize limitingType(Class<?> argumentType) {
         if (argumentType == Pfn.class) {
             return PAGES;

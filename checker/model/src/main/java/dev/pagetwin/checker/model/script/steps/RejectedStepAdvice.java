@@ -18,9 +18,14 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Advises the author of a {@link StepFile} when the specification rejects a step. The usual causes are two: earlier
- * work is still in progress and needs a {@code finish} line, or the page needs a fault first. This class recognises
- * both, and names the lines to add.
+ * Tells the author of a {@link StepFile} (a file of hand-written steps) which lines to add when the specification
+ * rejects a step as impossible. This class recognises the two usual causes:
+ *
+ * <ul>
+ *   <li>The step would have to wait for a call that is still in progress. The cure is a {@code finish} line, which runs
+ *       all such calls to their end.
+ *   <li>The step uses a page that needs a page fault first. The cure is to add the steps of that fault.
+ * </ul>
  */
 public final class RejectedStepAdvice {
     /** The rejections of a step that would have to wait for other work. */
@@ -33,14 +38,19 @@ public final class RejectedStepAdvice {
             Rejection.UNDER_WRITEBACK,
             Rejection.SWAPOFF_RUNNING);
 
-    /** Enough for a swap-in, a COW fault and tag storage together. The limit ends a step that fails again and again. */
+    /**
+     * The most fault steps that are tried, so that a fault that fails again and again cannot loop for ever. This is
+     * enough to swap a page in, copy it for COW, and reserve storage for its tags.
+     */
     private static final int MAX_FAULT_STEPS = 12;
 
     private RejectedStepAdvice() {}
 
-    /** What to add before a step that the specification rejects; null if it lacks neither a finish nor a page fault. */
-    public static @Nullable String advice(Op refused, Machine machine) {
-        Op op = Raced.without(refused);
+    /** Says what to add before a step that the specification rejects; null if neither usual cause applies. */
+    public static @Nullable String advice(Op rejected, Machine machine) {
+        // A step may include a racing access by another CPU. That access does not matter here.
+        Op op = Raced.without(rejected);
+        // guard() returns the reason why the specification rejects a step, or null if the step is possible.
         Rejection reason = op.guard(machine);
         List<String> unfinished = Finishing.unfinished(machine);
         boolean waits = (reason != null && WAITING.contains(reason)) || isInBusyProcess(op, machine);
@@ -55,18 +65,25 @@ public final class RejectedStepAdvice {
         return "the page needs a fault first; add '" + String.join("', '", faults) + "' before this step";
     }
 
-    /** Whether user space takes the step in a process that is inside a call, or that a fork is still filling. */
+    /**
+     * Whether user space starts this step in a process that cannot run yet. Such a process is inside another call, or
+     * is the child of an unfinished fork.
+     */
     private static boolean isInBusyProcess(Op op, Machine machine) {
         return isUserStep(op) && argument(op, "mm") instanceof MmId mm && machine.alive(mm) && machine.mmapLocked(mm);
     }
 
-    /** The lines of the page faults that make a step of user space possible; empty if none do. */
+    /**
+     * The lines to add for the page faults that would make this step possible. Empty if the step is not an access of
+     * user space to an address, or if faults do not help.
+     */
     private static List<String> missingFaults(Op op, Machine start) {
         if (!isUserStep(op) || !(argument(op, "mm") instanceof MmId mm && argument(op, "va") instanceof Va va)) {
             return List.of();
         }
-        KernelGoals goals = new KernelGoals(start.bounds(), step -> true);
-        // Take the steps of a write fault, then those of a read fault, until the step becomes possible.
+        KernelGoals goals = new KernelGoals(start.bounds(), /* allowed= */ step -> true);
+        // A Goal supplies steps one at a time, and then null. This Goal supplies the steps of a write fault, and then
+        // those of a read fault. The loop tries them until the rejected step becomes possible.
         Goal faults = goals.access(mm, va, /* write= */ true)
                 .then(goals.access(mm, va, /* write= */ false))
                 .firstSteps(MAX_FAULT_STEPS);
@@ -87,6 +104,7 @@ public final class RejectedStepAdvice {
         return Ops.kindOf(op).actor() != Actor.KERNEL;
     }
 
+    /** The value of the step's argument with this name; null if the step has no such argument. */
     private static @Nullable Object argument(Op op, String name) {
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             if (arg.name().equals(name)) {

@@ -28,20 +28,22 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Completes a hand-written step. A line of a {@link StepFile} may omit arguments, such as the frame that a fault
- * allocates. This class holds the values to try for each argument: the value on the line, or else the
- * {@link ArgumentDefaults}. Each combination of values is a <em>candidate</em> operation, and {@link #choose} picks the
- * first that suits the current state.
+ * Fills in the arguments that a hand-written step omits. For example, a fault in a {@link StepFile} need not say which
+ * frame it allocates. For each argument, this class holds the values to try: the value on the line, or else the
+ * {@link ArgumentDefaults}. Each combination of values is a <em>candidate</em> step.
  *
- * <p>A candidate is <em>possible</em> if the specification does not reject it. If none is possible, the <em>nearest
- * miss</em> is chosen, so that the error message gives a useful reason. The nearest miss is the first candidate that is
- * rejected for a better reason than a badly chosen frame, slot or child.
+ * <p>{@link #choose} normally picks the first <em>possible</em> candidate, which is one that the specification does not
+ * reject. If all are rejected, the author gets an error with the reason for one candidate. A reason such as "this frame
+ * is in use" would not help, since it only says that this class has picked the wrong frame. So {@code choose} prefers a
+ * candidate that is rejected for any other reason. The first such candidate is called the <em>nearest miss</em>.
  *
  * <p>A file may model an older release of Linux, which lacks some operations. The parameter {@code inRelease} tests
  * whether the release has an operation.
  */
 public final class StepCandidates {
-    /** The rejections that usually say only that another page, slot or child should have been chosen. */
+    /**
+     * The rejections that usually mean only that this class should have picked another frame, slot or child process.
+     */
     private static final Set<Rejection> WRONG_CHOICE = Set.of(
             Rejection.PAGE_FREE,
             Rejection.PAGE_IN_USE,
@@ -55,10 +57,13 @@ public final class StepCandidates {
     /** The values to try for each argument, in order of preference. */
     private final List<List<@Nullable Object>> valuesByArgument;
 
-    /** The indices of the arguments, starting with the argument that varies fastest from one candidate to the next. */
+    /**
+     * The indices of the arguments. The candidates are enumerated as by nested loops, with one loop for each argument.
+     * This list begins with the argument of the innermost loop, which varies fastest.
+     */
     private final List<Integer> fastestFirst = new ArrayList<>();
 
-    /** The access by another CPU that the line asks to race with the step, or null. */
+    /** An access by another CPU that races with the step, if the line has a {@code race=} argument; otherwise null. */
     private final @Nullable Race race;
 
     private StepCandidates(OpKind kind, List<List<@Nullable Object>> valuesByArgument, @Nullable Race race) {
@@ -66,8 +71,8 @@ public final class StepCandidates {
         this.kind = kind;
         this.valuesByArgument = valuesByArgument;
         for (int arg = 0; arg < valuesByArgument.size(); arg++) {
-            // Each argument goes to the front, so later arguments vary faster. The folio order goes to the back, so
-            // that all frames are tried for a large folio before a smaller folio is tried.
+            // Later arguments vary faster, so each argument goes to the front. The exception is the folio order, which
+            // varies slowest. That way, all frames are tried for a large folio before a smaller folio is tried.
             if (kind.args().get(arg).name().equals("order")) {
                 fastestFirst.add(arg);
             } else {
@@ -83,8 +88,8 @@ public final class StepCandidates {
             Word given = step.arguments().get(arg.name());
             List<@Nullable Object> values = new ArrayList<>();
             if (given == null && step.kind().type() == Pin.class && arg.name().equals("write")) {
-                // Try only a pin for writing. If the file has forgotten the write fault before it, that gives an error.
-                // Falling back to a read pin would hide the mistake.
+                // A pin that omits write= is always a pin for writing. If the author has forgotten the write fault
+                // before it, the pin is rejected with an error. Also trying write=no would hide that mistake.
                 values.add(true);
             } else if (given == null) {
                 values.addAll(ArgumentDefaults.valuesToTry(arg, bounds));
@@ -112,8 +117,7 @@ public final class StepCandidates {
      * @throws CexException if the text is not a step within the machine's bounds
      */
     public static Op parseAndComplete(String text, Machine machine) throws CexException {
-        // Treat the text as line 1 of a file without a name. A Line may be joined from several pieces, and has one
-        // here.
+        // Treat the text as line 1 of a file without a name. A wrapped Line has several pieces, but this Line has one.
         Line.Piece wholeLine = new Line.Piece(/* offset= */ 0, /* lineNumber= */ 1, /* charactersBefore= */ 0);
         WordCursor words = new Line("", CexTextRules.printable(text), List.of(wholeLine)).words();
         Word name = words.next();
@@ -148,7 +152,7 @@ public final class StepCandidates {
         return List.of(choose(machine, /* expected= */ null, /* inRelease= */ op -> true));
     }
 
-    /** The guard of an operation returns the reason why the specification rejects it, or null if it does not. */
+    /** {@code op.guard} returns the reason why the specification rejects a step, or null if the step is possible. */
     private static boolean isPossible(Op op, Machine machine) {
         return op.guard(machine) == null;
     }
@@ -162,7 +166,7 @@ public final class StepCandidates {
      * Picks a candidate by the first of these rules that applies:
      *
      * <ol>
-     *   <li>the first candidate that is rejected for the reason that the line expects;
+     *   <li>if the line expects a rejection, the first candidate that is rejected for that reason;
      *   <li>the first possible candidate;
      *   <li>the nearest miss;
      *   <li>the first candidate that the modelled release has;
@@ -201,24 +205,24 @@ public final class StepCandidates {
      */
     private Stream<Op> candidates() {
         long count = 1;
-        for (List<@Nullable Object> domain : valuesByArgument) {
-            count = Math.min(count * domain.size(), ReplayCost.MAX_OPERATIONS);
+        for (List<@Nullable Object> choices : valuesByArgument) {
+            count = Math.min(count * choices.size(), ReplayCost.MAX_OPERATIONS);
         }
         return IntStream.range(0, (int) count).mapToObj(this::candidate);
     }
 
     /**
-     * The candidate with this index. The index is read as a mixed-radix number with one digit for each argument, and
-     * each digit selects a value of its argument. {@link #fastestFirst} lists the arguments from the lowest digit up.
+     * The candidate with this index. For example, let the fastest argument have 3 values, and the next argument 2. Then
+     * index 5 selects value 5 % 3 = 2 of the fastest argument, and value (5 / 3) % 2 = 1 of the next.
      */
     private Op candidate(int index) {
         List<@Nullable Object> values =
                 new ArrayList<>(Collections.<@Nullable Object>nCopies(valuesByArgument.size(), null));
         int remaining = index;
         for (int arg : fastestFirst) {
-            List<@Nullable Object> domain = valuesByArgument.get(arg);
-            values.set(arg, domain.get(remaining % domain.size()));
-            remaining /= domain.size();
+            List<@Nullable Object> choices = valuesByArgument.get(arg);
+            values.set(arg, choices.get(remaining % choices.size()));
+            remaining /= choices.size();
         }
         Op op = kind.make(values);
         return race == null ? op : new Raced(op, race);

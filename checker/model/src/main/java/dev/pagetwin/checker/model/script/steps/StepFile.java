@@ -17,15 +17,16 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * A parsed step file: a hand-written list of model operations, one on each line, that gives one exact interleaving.
- * {@code checker/docs/step-files.md} describes the format. In short:
+ * A parsed step file: a hand-written list of steps for the model, one on each line. With such a file, a user tests one
+ * exact order of events. {@code checker/docs/step-files.md} describes the format. In short:
  *
  * <ul>
- *   <li>Optional settings come first: {@code preset}, {@code bounds} and {@code profile} lines; see
- *       {@link StepSettings}.
+ *   <li>Optional settings come first. A {@code bounds} line gives the sizes of the machine, and a {@code profile} line
+ *       the kernel's options. A {@code preset} line names a predefined set of both. See {@link StepSettings}.
  *   <li>A step is an optional number, the name of an operation, arguments such as {@code va=v1}, and optionally
  *       {@code =} and the expected result. Omitted arguments are chosen when the step runs.
- *   <li>The word {@code finish} completes the calls in progress, and {@code #} starts a comment.
+ *   <li>The word {@code finish} runs the kernel calls in progress to their end.
+ *   <li>{@code #} starts a comment.
  * </ul>
  *
  * <p>A counterexample file without its header is a valid step file.
@@ -36,9 +37,11 @@ public final class StepFile {
     private final String name;
     private final StepSettings settings;
     private final Bounds bounds;
+
+    /** The steps and the {@code finish} lines, in order. */
     private final List<WrittenLine> lines;
 
-    /** For each line that is a step, in order, the operations that it may stand for. */
+    /** One entry for each step, in order: the ways in which its omitted arguments can be filled in. */
     private final List<StepCandidates> candidates = new ArrayList<>();
 
     private StepFile(String name, StepSettings settings, List<WrittenLine> lines) throws CexException {
@@ -47,8 +50,8 @@ public final class StepFile {
         this.lines = lines;
         this.bounds = settings.bounds(lines);
         for (WrittenStep step : WrittenLine.steps(lines)) {
-            // A bulk step is a whole system call on a range of pages. The machine's size is not inferred for such a
-            // step.
+            // A bulk step is a whole system call on a range of pages. The size of the machine cannot be inferred from
+            // such a step. It is usually copied from a counterexample, whose bounds line must then be copied too.
             if (WrittenStep.isBulk(step.kind()) && !settings.hasBounds()) {
                 throw new CexException(
                         name, step.line(), /* column= */ 1, "a bulk step needs the bounds line of its counterexample");
@@ -71,7 +74,11 @@ public final class StepFile {
         return hasStep;
     }
 
-    /** @throws CexException if a line is malformed, a setting follows a step, or the file has no step or is too long */
+    /**
+     * Parses a file. {@code name} is used in error messages.
+     *
+     * @throws CexException if a line is malformed, a setting follows a step, or the file has no step or is too long
+     */
     public static StepFile parse(String name, byte[] bytes) throws CexException {
         if (bytes.length > CexLimits.MAX_FILE_BYTES) {
             throw new CexException(
@@ -85,15 +92,15 @@ public final class StepFile {
         for (Line line : StepFileLines.read(name, bytes)) {
             WordCursor words = line.words();
             Word keyword = keyword(words);
-            // A wrapped line has one piece for each line of the file. Errors name the first.
-            int number = line.pieces().get(0).lineNumber();
+            // A long line may be wrapped over several lines of the file. Errors give the number of the first.
+            int lineNumber = line.pieces().get(0).lineNumber();
             if (keyword.is(FinishKeyword.WORD)) {
                 if (words.hasMore()) {
                     throw words.next().unexpected("nothing after " + FinishKeyword.WORD);
                 }
-                steps.add(new WrittenLine.FinishLine(number));
+                steps.add(new WrittenLine.FinishLine(lineNumber));
             } else if (!StepSettings.KEYWORDS.contains(keyword.text())) {
-                steps.add(WrittenStep.parse(number, keyword, words));
+                steps.add(WrittenStep.parse(lineNumber, keyword, words));
             } else if (steps.isEmpty()) {
                 settings.read(keyword, words);
             } else {
@@ -102,7 +109,11 @@ public final class StepFile {
         }
         if (steps.isEmpty() || steps.size() > CexLimits.MAX_STEPS) {
             throw new CexException(
-                    name, /* line= */ 1, /* column= */ 1, steps.size() + " steps", "1 to " + CexLimits.MAX_STEPS);
+                    name,
+                    /* line= */ 1,
+                    /* column= */ 1,
+                    /* found= */ steps.size() + " steps",
+                    /* expected= */ "1 to " + CexLimits.MAX_STEPS);
         }
         return new StepFile(name, settings, steps);
     }
@@ -113,7 +124,10 @@ public final class StepFile {
         return first.text().matches("[0-9]+") ? words.next() : first;
     }
 
-    /** The file's bounds, with the closest profile that the design supports. */
+    /**
+     * The machine on which the file runs with this design (the implementation under test). If the design does not
+     * support the file's profile, the result has the closest profile that the design does support.
+     */
     public Bounds bounds(Design design) {
         return bounds.withProfile(design.profile(bounds.profile()));
     }
@@ -121,7 +135,8 @@ public final class StepFile {
     /**
      * Begins a run on the file's machine.
      *
-     * @throws NotApplicable if the file does not test this design
+     * @param compare how strictly the design is compared with the specification
+     * @throws NotApplicable if the file's profile line asks for an option that the design does not support
      */
     public LiveRun boot(Design design, Compare compare) throws NotApplicable {
         List<String> missing = settings.missingFrom(bounds(design).profile());
@@ -132,23 +147,24 @@ public final class StepFile {
     }
 
     /**
-     * Takes the steps in a run that has just begun, up to the first divergence or wrong result.
+     * Takes the file's steps in a run that has just begun. Stops early if the design differs from the specification, or
+     * if a step does not give its expected result.
      *
      * @throws BadInput if a step is not possible, and the file does not expect that rejection
      */
     public LineResults runIn(LiveRun run) {
-        StepFileExecution steps = new StepFileExecution(name, settings.release(), run);
+        StepFileExecution execution = new StepFileExecution(name, settings.release(), run);
         Iterator<StepCandidates> candidatesOfSteps = candidates.iterator();
         for (WrittenLine line : lines) {
-            if (steps.isOver()) {
+            if (execution.isOver()) {
                 break;
             }
             if (line instanceof WrittenStep step) {
-                steps.take(step, candidatesOfSteps.next());
+                execution.take(step, candidatesOfSteps.next());
             } else {
-                steps.finish();
+                execution.finish();
             }
         }
-        return steps.results();
+        return execution.results();
     }
 }

@@ -15,17 +15,21 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the lines of a {@link StepFile}, one at a time, on the specification and a design. It completes each step's
- * arguments, refuses a step that is not possible with a message for the file's author, and collects the
+ * Runs the lines of a {@link StepFile} (a file of hand-written steps), one at a time, on both the specification and the
+ * implementation under test. For each step, it fills in the omitted arguments and checks that the step is possible. If
+ * it is not, the file's author gets an error message. Otherwise the step runs, and its result goes to
  * {@link LineResults}.
  */
 final class StepFileExecution {
+    /** The file's name, for error messages. */
     private final String file;
 
-    /** The Linux release that the file's preset names, or null. Only its operations may be used. */
+    /** The Linux release that the file models, or null if it names none. */
     private final @Nullable LinuxRelease release;
 
+    /** Whether that release has an operation. The file may use only such operations. */
     private final Predicate<Op> inRelease;
+
     private final LiveRun run;
     private final LineResults results = new LineResults();
 
@@ -36,7 +40,7 @@ final class StepFileExecution {
         this.run = run;
     }
 
-    /** Whether the run has diverged, or a line has given a wrong result. */
+    /** Whether the implementation has failed a check, or a step has not given the result that its line expects. */
     boolean isOver() {
         return run.isOver() || results.wrongResult() != null;
     }
@@ -45,11 +49,17 @@ final class StepFileExecution {
         return results;
     }
 
+    /** Runs a {@code finish} line, which takes the remaining steps of all kernel calls in progress. */
     void finish() {
         FinishKeyword.finishCallsIn(run, inRelease);
     }
 
-    /** @throws BadInput if the step is not possible, and its line does not expect that rejection */
+    /**
+     * Runs one step.
+     *
+     * @param candidates the ways in which the step's omitted arguments can be filled in
+     * @throws BadInput if the step is not possible, unless its line expects that very rejection
+     */
     void take(WrittenStep step, StepCandidates candidates) {
         Machine before = run.machine();
         Op op = candidates.choose(before, step.expected(), inRelease);
@@ -61,10 +71,11 @@ final class StepFileExecution {
     }
 
     private void requirePossible(WrittenStep step, Op op) {
-        LinuxRelease kernel = release;
-        if (kernel != null && !kernel.takes(op)) {
-            throw impossible(step, OpText.of(op) + " is not possible: " + kernel.text() + " has no such step");
+        LinuxRelease linux = release;
+        if (linux != null && !linux.takes(op)) {
+            throw impossible(step, OpText.of(op) + " is not possible: " + linux.text() + " has no such step");
         }
+        // The reason is null if the specification allows the step. A line may also expect a rejection as its result.
         Rejection reason = op.guard(run.machine());
         if (reason != null && !Objects.equals(new Result.Rejected(reason), step.expected())) {
             String advice = RejectedStepAdvice.advice(op, run.machine());
@@ -75,6 +86,7 @@ final class StepFileExecution {
             }
             throw new BadInput(List.of(place(step) + problem, place(step) + advice));
         }
+        // A Raced step includes an access by another CPU, which must be possible too.
         if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
             throw new BadInput(
                     place(step)
@@ -82,13 +94,14 @@ final class StepFileExecution {
         }
     }
 
-    /** The error for a step that cannot run, with a list of the steps that could. */
+    /** The error for a step that cannot run. It also lists the steps that are possible in the current state. */
     private BadInput impossible(WrittenStep step, String reason) {
         List<String> possible = StepSuggestions.possibleSteps(run.machine(), inRelease);
         return new BadInput(
                 List.of(place(step) + reason, place(step) + "possible here: " + String.join(", ", possible)));
     }
 
+    /** The start of an error message, such as {@code "swap.steps:7: "}. */
     private String place(WrittenStep step) {
         return file + ":" + step.line() + ": ";
     }

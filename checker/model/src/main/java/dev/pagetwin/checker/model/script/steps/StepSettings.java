@@ -22,12 +22,17 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The {@code preset}, {@code bounds} and {@code profile} lines at the top of a {@link StepFile}. A preset names a whole
- * configuration. Bounds are sizes of the machine, such as {@code pages=4}. The profile sets the kernel's behaviour,
- * such as {@code slotcache=off}.
+ * Reads the settings at the top of a {@link StepFile} (a file of hand-written steps), and turns them into the
+ * configuration of a machine. There are three kinds of line, all optional:
  *
- * <p>All are optional. {@link #bounds} fills in what is missing, and builds complete lines in the format of a
- * counterexample file. It then parses these lines with {@link BoundsReader}.
+ * <ul>
+ *   <li>{@code bounds} gives sizes of the machine, such as {@code pages=4};
+ *   <li>{@code profile} gives options of the kernel, such as {@code slotcache=off};
+ *   <li>{@code preset} names a predefined set of sizes and options.
+ * </ul>
+ *
+ * <p>{@link BoundsReader} parses such lines for counterexample files, but needs them complete. So {@link #bounds} first
+ * builds complete lines, with defaults for what the file omits.
  */
 final class StepSettings {
     static final Set<String> KEYWORDS = Set.of("preset", "bounds", "profile");
@@ -37,14 +42,19 @@ final class StepSettings {
     /** The given sizes by name. A {@link Word} knows its place in the file, for error messages. */
     private final Map<String, Word> sizes = new HashMap<>();
 
+    /** The given options by name. */
     private final Map<String, Word> profile = new TreeMap<>();
+
     private @Nullable Preset preset;
 
     StepSettings(String file) {
         this.file = file;
     }
 
-    /** Reads the words after one of the {@link #KEYWORDS}. */
+    /**
+     * Reads the words after one of the {@link #KEYWORDS}. A {@code preset} line and a {@code bounds} line are read
+     * alike: a word with {@code =} is a size, and any other word is the name of a preset.
+     */
     void read(Word keyword, WordCursor words) throws CexException {
         do {
             Word word = words.next();
@@ -63,7 +73,10 @@ final class StepSettings {
         } while (words.hasMore());
     }
 
-    /** The given settings, completed from the preset or, without one, from the steps. */
+    /**
+     * The machine's sizes and options. What the file omits comes from the preset. Without a preset, the sizes are
+     * inferred from the steps, and the options have their defaults.
+     */
     Bounds bounds(List<WrittenLine> lines) throws CexException {
         Preset base = preset;
         Map<String, String> defaults = new HashMap<>();
@@ -74,27 +87,28 @@ final class StepSettings {
         }
         Profile baseProfile = base == null ? Profile.DEFAULT : base.bounds().profile();
         defaults.putAll(parsePairs(CexPrinter.formatProfile(baseProfile)));
-        Profile parsed = BoundsReader.readProfile(completedLine(BoundsReader.PROFILE_KEYS, profile, defaults));
-        Bounds bounds = BoundsReader.readBounds(completedLine(BoundsReader.SIZE_KEYS, sizes, defaults), parsed);
-        requireConsistent(bounds, parsed);
+        Profile fullProfile = BoundsReader.readProfile(completedLine(BoundsReader.PROFILE_KEYS, profile, defaults));
+        Bounds bounds = BoundsReader.readBounds(completedLine(BoundsReader.SIZE_KEYS, sizes, defaults), fullProfile);
+        requireConsistent(bounds, fullProfile);
         return bounds;
     }
 
     /** Refuses settings that are valid alone but not together. */
-    private void requireConsistent(Bounds bounds, Profile parsed) throws CexException {
-        // If scrub= conflicts with regions=, the error points at whichever of the two the file has given. No preset has
-        // this conflict itself.
+    private void requireConsistent(Bounds bounds, Profile fullProfile) throws CexException {
+        // scrub=on gives every new page zero tags. regions= makes tag storage dynamic, so that a new page may have no
+        // storage for tags. The two conflict. No preset has both, so the file gave at least one: point the error there.
         Word scrubOrRegions = profile.containsKey("scrub") ? profile.get("scrub") : sizes.get("regions");
         if (scrubOrRegions != null) {
             BoundsReader.requireStorageForScrub(bounds, scrubOrRegions);
         }
+        // claim= says when dynamic tag storage is taken back from ordinary data, so it needs regions=.
         Word claim = profile.get("claim");
         if (claim != null && bounds.regions().isEmpty()) {
             throw claim.mistake("claim= needs tag storage; put ratio= and regions= in the bounds");
         }
         LinuxRelease release = release();
         Word slotCache = profile.get("slotcache");
-        if (release != null && slotCache != null && parsed.slotCache() && !hasSlotCache(release)) {
+        if (release != null && slotCache != null && fullProfile.slotCache() && !hasSlotCache(release)) {
             throw slotCache.unexpected("off, since " + release.text() + " has no swap slot cache");
         }
     }
@@ -121,9 +135,10 @@ final class StepSettings {
         return null;
     }
 
-    /** The file's profile settings, as {@code key=value}, that {@code actual} does not match. */
+    /** The options on the file's profile line that have another value in {@code actual}, each as {@code key=value}. */
     List<String> missingFrom(Profile actual) {
         Map<String, String> values = parsePairs(CexPrinter.formatProfile(actual));
+        // formatProfile omits the default CPU, but the file may name it.
         values.put("cpu", actual.cpu().text());
         List<String> missing = new ArrayList<>();
         profile.forEach((key, given) -> {
@@ -145,8 +160,10 @@ final class StepSettings {
     }
 
     /**
-     * Builds a line with {@code key=value} for each key: the given value, or else the default. A given value keeps its
-     * line and column in the file, so that the parser's errors point there.
+     * Builds a line with {@code key=value} for each key: the value that the file gives, or else the default.
+     *
+     * <p>The parser's errors must point into the file, not into this new line. So each value from the file gets a
+     * {@link Line.Piece}, which maps its offset in the new line to its line and column in the file.
      */
     private WordCursor completedLine(List<String> keys, Map<String, Word> given, Map<String, String> defaults) {
         StringBuilder text = new StringBuilder();

@@ -19,13 +19,17 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Writes down a run of a step file for its author: each step with all its arguments and its result, followed by
- * comments that show the new state of each page that it changed. The text is itself a valid step file.
+ * Prints the run of a step file (a file of hand-written steps) for its author. Each step is printed with all its
+ * arguments and its result. Below a step, comments show the new state of each page that the step has changed. The text
+ * is itself a valid step file.
  */
 public final class Transcript {
-    /** With more addresses than this in all processes, the pages are shown only at the end. */
+    /**
+     * If all processes together have more virtual pages than this, page states are printed only after the last step.
+     */
     private static final int MAX_FOLLOWED_PAGES = 256;
 
+    /** The description of an address that has no PTE and no page. Every address starts like this. */
     private static final String EMPTY = AbstractPage.EMPTY.toString();
 
     private final StringBuilder text = new StringBuilder();
@@ -35,7 +39,7 @@ public final class Transcript {
 
     private final LiveRun run;
     private final Twin twin;
-    private int steps;
+    private int stepNumber;
 
     private Transcript(LiveRun run) {
         this.run = run;
@@ -57,11 +61,11 @@ public final class Transcript {
     /** Adds the step that the twin has just taken. */
     private void add(Op op) {
         Bounds bounds = twin.machine().bounds();
-        steps++;
+        stepNumber++;
         text.append(String.format(
                 Locale.ROOT,
                 "%-3d %-50s = %s\n",
-                steps,
+                stepNumber,
                 OpText.of(op),
                 twin.result().text()));
         if (bounds.mms() * bounds.vas() <= MAX_FOLLOWED_PAGES) {
@@ -69,7 +73,7 @@ public final class Transcript {
         }
     }
 
-    /** Stops following a run that has not failed, and returns the text. */
+    /** Stops the recording, and returns the text. Call this only if the run has not failed. */
     public String stopAndGetText() {
         run.afterEachStep(op -> {});
         showChanges();
@@ -108,7 +112,10 @@ public final class Transcript {
         return descriptions;
     }
 
-    /** How many adjacent pages, starting at {@code first}, have changed to the same state; 0 if it is unchanged. */
+    /**
+     * Counts the adjacent pages from {@code first} on that have all changed to the same new state. Returns 0 if page
+     * {@code first} has not changed.
+     */
     private static int countPagesChangedAlike(List<String> before, List<String> now, int first) {
         String newState = now.get(first);
         int end = first;
@@ -122,6 +129,7 @@ public final class Transcript {
         return end - first;
     }
 
+    /** Prints a comment such as {@code # A v0..v3: no-pte no-folio}. */
     private void showRange(MmId mm, int first, int pageCount, String state) {
         String range = Va.of(first) + (pageCount == 1 ? "" : ".." + Va.of(first + pageCount - 1));
         text.append("    # " + mm + " " + range + ": " + state + "\n");
