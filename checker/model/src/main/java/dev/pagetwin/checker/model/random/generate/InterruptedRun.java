@@ -35,14 +35,13 @@ import java.util.Set;
  *   <li>Read back and free everything, so that the next case can follow in the same run.
  * </ol>
  *
- * <p>The cases are planned with {@link Activities#simulate}, which runs an activity on the specification alone, up to a
- * limit on its steps. It adds the steps to a list, and returns the state after them.
+ * <p>The class first plans the cases on the specification alone, and then {@link #run} takes their steps on both
+ * models. {@link Activities#simulate} does the planning: it takes a limited number of an activity's steps, adds them to
+ * a list, and returns the state after them.
  *
- * <p>{@link InterruptedRunSelector} decides which runs a <em>design</em> (an implementation under test) gets.
- *
- * @param preset the machine, with all operations allowed
- * @param situation the kind of folio and machine. The machine may have a second folio, the <em>neighbour</em>
- * @param start the state in which the victim begins
+ * @param preset the size of the machine, with all operations allowed
+ * @param situation the kind of folio and machine, such as a shmem page with a synchronous swap device
+ * @param start the state in which the victim begins, with the steps that lead there
  * @param hasDoubleInterruptions whether there are also cases with two interrupting activities in a row
  */
 record InterruptedRun(
@@ -75,10 +74,11 @@ record InterruptedRun(
     }
 
     /**
-     * The pairs of values that this run tests, such as {@code [SHMEM, ASYNC]}. A combination of more than two values
-     * that must be tested together is listed as a "pair" too. The lists are only compared for equality.
+     * The combinations of test parameters that this run covers. Most are pairs, such as {@code [SHMEM, ASYNC]}, and a
+     * few are longer. {@link InterruptedRunSelector} picks runs until every combination is covered.
      */
     List<List<Object>> testedPairs() {
+        // The history lists the activities that led to the start state.
         List<List<Object>> pairs = new ArrayList<>(situation.testedPairs(List.of(start.history(), victim)));
         if (hasDoubleInterruptions) {
             pairs.add(List.of(start.history(), victim, situation.device(), "two interruptions"));
@@ -89,12 +89,12 @@ record InterruptedRun(
     /** Computes the cases on the specification alone. Interruptions that take the same steps make one case. */
     private Set<Case> cases() {
         Activities activities = new Activities(preset.bounds());
-        Machine start = this.start.state();
+        Machine startState = start.state();
         List<Op> uninterruptedSteps = new ArrayList<>();
-        simulate(activities.begin(victim, start), start, MAX_ACTIVITY_STEPS, uninterruptedSteps);
+        simulate(activities.begin(victim, startState), startState, MAX_ACTIVITY_STEPS, uninterruptedSteps);
         Set<Case> cases = new LinkedHashSet<>();
         for (int window = 1; window < uninterruptedSteps.size(); window++) {
-            Machine suspended = simulate(activities.begin(victim, start), start, window, new ArrayList<>());
+            Machine suspended = simulate(activities.begin(victim, startState), startState, window, new ArrayList<>());
             Op resumption = uninterruptedSteps.get(window);
             for (List<Op> interruption : interruptions(activities, suspended, resumption)) {
                 cases.add(caseOf(activities, window, interruption));
@@ -106,6 +106,7 @@ record InterruptedRun(
     /** Suspends the victim after {@code window} steps, takes the steps of the interruption, and resumes the victim. */
     private Case caseOf(Activities activities, int window, List<Op> interruption) {
         List<Op> steps = new ArrayList<>();
+        // A goal yields the victim's next step in any state, so it can go on after the interruption.
         Goal victimGoal = activities.begin(victim, start.state());
         Machine m = simulate(victimGoal, start.state(), window, steps);
         for (Op op : interruption) {
@@ -152,12 +153,16 @@ record InterruptedRun(
         return hasDoubleInterruptions ? 2_400 : 1_100;
     }
 
-    /** Takes the steps of each case. A step is skipped if the design's own choices have made it impossible. */
+    /**
+     * Takes the steps of each case. The implementation may make other legal choices than the planning assumed. A
+     * planned step that has become impossible is then skipped.
+     */
     @Override
     public void run(LiveRun run) {
-        // After each case, the cleanup stores ordinary data in the unused blocks of dynamic tag storage, and frees it
-        // again. The situation says which frames of a block get that data.
+        // With dynamic tag storage, the frames for tags may hold ordinary data while no tags need them. The cleanup
+        // tests that: it stores data in each unused block of such frames, and frees the data again.
         Cleanup cleanup = new Cleanup(run, new KernelGoals(preset.bounds(), run::allows) {
+            /** The situation says which frames of a block get the data. */
             @Override
             protected List<Integer> framesForData(int blockPages) {
                 return situation.tagStorage().framesWithData;
@@ -165,8 +170,8 @@ record InterruptedRun(
         });
         int previousWindow = 0;
         for (Case interleaving : cases()) {
-            // Take the steps up to the window. Comparing the design's state with the specification's is costly. All
-            // cases with the same window share these steps, so only the first of these cases compares the states.
+            // Take the steps up to the window. All cases with the same window share these steps. Comparing the states
+            // of the two models is costly, so only the first of these cases does it.
             boolean isNewWindow = interleaving.window() > previousWindow;
             run.compareEvery(isNewWindow ? EACH_STEP : NEVER);
             previousWindow = interleaving.window();
@@ -177,7 +182,7 @@ record InterruptedRun(
             interleaving.steps().stream().skip(interleaving.window()).forEach(run::takeIfEnabled);
             // Read all tags back and free everything. The cleanup compares the states only once, at its end.
             run.compareEvery(NEVER);
-            cleanup.appendKeeping(FIRST_MM);
+            cleanup.appendKeeping(/* survivor= */ FIRST_MM);
             // The next case needs an empty machine, so stop if the cleanup has left anything over.
             if (run.isOver() || !Cleanup.leftOver(run.machine()).isEmpty()) {
                 return;

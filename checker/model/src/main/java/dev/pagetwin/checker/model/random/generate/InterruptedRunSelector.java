@@ -21,29 +21,33 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Selects the {@link InterruptedRun}s for a design, which is the implementation under test. A run is a combination of a
- * {@link RaceSituation} (the kind of folio and machine), a start state, and a <em>victim</em>: the activity, such as a
- * swap-out, that the run interrupts. All combinations would be too many, so two groups are selected:
+ * Selects the race tests ({@link InterruptedRun}s) for a <em>design</em>, which is the implementation under test. Each
+ * run interrupts one activity of several steps, such as a swap-out, with other activities. A run has these parameters:
+ *
+ * <ul>
+ *   <li>The <em>situation</em>: the kind of folio and machine, such as a shmem page and an asynchronous swap device.
+ *   <li>The <em>history</em>: the activities that the folio goes through between its first write and the race. They
+ *       lead to the run's start state.
+ *   <li>The <em>victim</em>: the activity that is interrupted.
+ * </ul>
+ *
+ * <p>All combinations would be too many, so two groups are selected:
  *
  * <ol>
  *   <li>Swap faults on a private page, with and without tags, with each kind of neighbouring folio, and on each kind of
  *       swap device.
- *   <li>Enough further runs that each pair of values occurs in some run (pairwise testing). The values are the
- *       components of the situation, the history of the start state, and the victim. A pair is a list of values, such
- *       as {@code [SHMEM, ASYNC]}, and is only compared for equality.
+ *   <li>Enough further runs that each pair of parameter values occurs in some run (pairwise testing). A pair is stored
+ *       as a list, such as {@code [SHMEM, ASYNC]}.
  * </ol>
  */
 record InterruptedRunSelector(Design design) {
-    /**
-     * A start state is built by writing to the folio, and then applying up to this many activities: its
-     * <em>history</em>.
-     */
+    /** The most activities in a history. */
     private static final int MAX_HISTORY_LENGTH = 3;
 
     List<InterruptedRun> select() {
         // skipReason() is null if the design supports the machine.
-        Predicate<Bounds> applies = bounds -> design.skipReason(bounds) == null;
-        List<InterruptedRun> swapFaults = RaceSituation.ofPrivatePages(applies).stream()
+        Predicate<Bounds> isSupported = bounds -> design.skipReason(bounds) == null;
+        List<InterruptedRun> swapFaults = RaceSituation.ofPrivatePages(isSupported).stream()
                 .filter(this::takesPartInSwap)
                 .flatMap(situation -> runsIn(situation, /* historyLength= */ 1).stream())
                 .filter(InterruptedRun::suspendsSwapFault)
@@ -53,7 +57,7 @@ record InterruptedRunSelector(Design design) {
         swapFaults.forEach(run -> covered.addAll(requiredPairs(run)));
 
         List<InterruptedRun> candidates = new ArrayList<>();
-        for (RaceSituation situation : RaceSituation.coveringAllPairs(applies)) {
+        for (RaceSituation situation : RaceSituation.coveringAllPairs(isSupported)) {
             int historyLength = takesPartInSwap(situation) ? MAX_HISTORY_LENGTH : 1;
             candidates.addAll(runsIn(situation, historyLength));
         }
@@ -63,19 +67,21 @@ record InterruptedRunSelector(Design design) {
     }
 
     /**
-     * Whether the design has its own code for swap. Some designs only manage dynamic tag storage, so the folio's
-     * history in swap makes no difference to them. These designs do not support a machine without regions of dynamic
-     * tag storage, and that is how this method recognises them.
+     * Whether the design has its own code for swap. Some designs have none, and only manage dynamic tag storage (memory
+     * for tags that is reserved on demand). Such a design refuses a machine without dynamic tag storage, and that
+     * is how this method recognises it.
      */
     private boolean takesPartInSwap(RaceSituation situation) {
-        return design.skipReason(situation.bounds().withRegions(List.of())) == null;
+        Bounds withoutDynamicTagStorage = situation.bounds().withRegions(List.of());
+        return design.skipReason(withoutDynamicTagStorage) == null;
     }
 
     /** All runs in a situation: one for each start state and each distinct victim that has more than one step. */
     private List<InterruptedRun> runsIn(RaceSituation situation, int historyLength) {
         String name = "races-" + Output.lowerCaseName(situation.memory()).replace('_', '-');
-        // Preset.MORE lists all optional groups of operations, and the empty set disables none of them.
-        Preset withAllOperations = new Preset(name, "short interruptions", situation.bounds(), Preset.MORE, Set.of());
+        // Preset.MORE lists all optional groups of operations. No operation is frozen, which means disabled.
+        Preset withAllOperations =
+                new Preset(name, "short interruptions", situation.bounds(), Preset.MORE, /* frozen= */ Set.of());
         // Apply the design's own settings for when tags are saved and zeroed.
         Preset preset = DesignPresets.withProfileOfDesign(withAllOperations, design);
         Activities activities = new Activities(preset.bounds());
@@ -83,17 +89,18 @@ record InterruptedRunSelector(Design design) {
         for (Start start : new RaceStartStates(situation, preset.bounds(), activities).list(historyLength)) {
             Set<List<Op>> seenVictimSteps = new HashSet<>();
             for (Activity victim : activities.candidatesIn(start.state())) {
-                // Page 0 belongs to the folio under test.
+                // The victim must work on the folio under test, which has page 0, and not on a neighbouring folio.
                 boolean isOnNeighbour = victim.page() != 0;
                 if (isOnNeighbour || duplicatesFirstProcess(victim, start.state())) {
                     continue;
                 }
+                // simulate() takes the victim's steps on the specification, and adds them to the list.
                 List<Op> uninterruptedSteps = new ArrayList<>();
                 simulate(
                         activities.begin(victim, start.state()), start.state(), MAX_ACTIVITY_STEPS, uninterruptedSteps);
-                boolean hasRaceWindow = uninterruptedSteps.size() > 1;
+                boolean canBeInterrupted = uninterruptedSteps.size() > 1;
                 // Two victims with the same steps would give the same run, so only the first is added.
-                if (hasRaceWindow && seenVictimSteps.add(uninterruptedSteps)) {
+                if (canBeInterrupted && seenVictimSteps.add(uninterruptedSteps)) {
                     runs.add(new InterruptedRun(
                             preset, situation, start, victim, getsTwoInterruptions(situation, victim)));
                 }
@@ -103,14 +110,14 @@ record InterruptedRunSelector(Design design) {
     }
 
     /**
-     * Whether a victim also gets two interruptions in a row. That triples the number of cases, so it is done only for
-     * the simplest situation, and only for a design whose steps are fast.
+     * Whether a victim also gets two interruptions in a row. That makes the run three times as long, so it is done only
+     * for the simplest situation, and only for a design whose steps are fast.
      */
     private boolean getsTwoInterruptions(RaceSituation situation, Activity victim) {
-        // A design written in C has a higher step cost.
+        // stepCost() is 1 for a design as fast as the built-in implementation, and higher for a design written in C.
         boolean hasFastSteps = design.stepCost() == 1;
-        // An asynchronous device adds race windows only to a swap-out. For any other victim, it would repeat the cases
-        // of the synchronous device.
+        // An asynchronous device adds steps only to a swap-out. For any other victim, a run with that device would only
+        // repeat the run with the synchronous device.
         boolean addsNewCases = situation.device() == Device.SYNC || victim.kind() == Kind.SWAP_OUT;
         return situation.isPlain() && hasFastSteps && addsNewCases;
     }
@@ -126,9 +133,11 @@ record InterruptedRunSelector(Design design) {
     }
 
     /**
-     * The pairs that a run contributes for this design. A design may change core mm, the generic memory management
-     * code. Then each combination of history and victim must also be tested with each value of the situation that
-     * selects a code path in core mm.
+     * The pairs that a run covers, and that this design must be tested with.
+     *
+     * <p>Some designs only supply hooks, like {@code arch_swap_restore()}. Others also change the generic mm code, and
+     * need more tests. For those designs the list also has triples: a history, a victim, and a property of the
+     * situation that selects a path through the generic code, such as shmem.
      */
     private List<List<Object>> requiredPairs(InterruptedRun run) {
         List<List<Object>> pairs = run.testedPairs();

@@ -26,15 +26,20 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of the {@link Activities} that the kernel performs on its own: swap-out, writeback, readahead, swapoff,
- * migration and splitting a folio. A folio is named by its first frame, {@code head}.
+ * Supplies the steps of the {@link Activities} that the kernel performs on its own: swap-out, writeback, readahead,
+ * swapoff, migration and splitting a folio. A folio is named by its first frame, {@code head}.
  *
- * <p>Each activity is a {@link Goal}: a function from a state of the specification ({@code m}, or {@code now} for a
- * later state) to the next step, or to null at its end. {@link Goal#REACHED} has no steps, and stands for "does not
- * apply here". {@code a.then(b)} follows two goals in turn, and {@code a.once()} takes only one step of a goal.
+ * <p>Each activity is returned as a {@link Goal}. A goal is a function that takes a state of the specification
+ * ({@code m} or {@code now}), and returns the next step, or null at the end. Goals are built from these parts:
  *
- * <p>The goals may use every operation. They reuse a freed frame or slot at once, so that a stale reference to it has a
- * visible effect.
+ * <ul>
+ *   <li>{@link Goal#REACHED} has no steps, and stands for "does not apply here".
+ *   <li>{@code goalOfOneStep(x, y)} takes a single step: x if that is possible, and else y.
+ *   <li>{@code a.then(b)} follows two goals in turn, and {@code a.once()} takes only one step of a goal.
+ *   <li>{@code withFreeFrames} finds free frames, and builds a step that uses them.
+ * </ul>
+ *
+ * <p>The goals reuse a freed frame or slot at once, so that a stale reference to it has a visible effect.
  */
 final class KernelActivities extends KernelGoals {
     KernelActivities(Bounds bounds) {
@@ -58,7 +63,7 @@ final class KernelActivities extends KernelGoals {
             return Goal.REACHED;
         }
         return switch (kind) {
-            case SWAP_OUT -> reclaim(head);
+            case SWAP_OUT -> swapOutOrPutBack(head);
             case WRITE_BACK -> writeBack(head);
             case FREE_SWAP -> goalOfOneStep(new FreeSwap(head));
             case MIGRATE -> withMigrationEntries(head, allocateAndCopy(m, head));
@@ -78,6 +83,7 @@ final class KernelActivities extends KernelGoals {
     }
 
     private Goal splitIntoPages(Pfn head) {
+        // An even split into folios of order 0. No other task holds a reference (busy), so the split can succeed.
         Op split = new Split(head, /* busy= */ false, /* into= */ 0, /* uneven= */ false);
         return withMigrationEntries(head, goalOfOneStep(split));
     }
@@ -97,7 +103,7 @@ final class KernelActivities extends KernelGoals {
      * Swaps a folio out, and puts it back if it cannot be freed. {@code Reclaim} has the steps for private memory, and
      * {@code Pageout} has the steps for shmem.
      */
-    private Goal reclaim(Pfn head) {
+    private Goal swapOutOrPutBack(Pfn head) {
         return swapOut(head).then(goalOfOneStep(new Reclaim.Putback(head), new Pageout.Putback(head)));
     }
 
@@ -132,7 +138,7 @@ final class KernelActivities extends KernelGoals {
                 .then(goalOfOneStep(new Swapon(device)));
     }
 
-    /** Isolates a folio, allocates its destination, and only then unmaps and copies it. */
+    /** A migration that isolates the folio and allocates its destination, before it unmaps and copies the folio. */
     private Goal migrateAllocatingFirst(Machine m, Pfn head) {
         Goal allocate = now -> withFreeFrames(now, m.folio(head).order(), to -> new MigrateAlloc(head, to));
         Goal copy = now -> {
@@ -151,7 +157,7 @@ final class KernelActivities extends KernelGoals {
         return copy.once();
     }
 
-    /** Replaces a folio's PTEs by migration entries, does some work, and maps it again. */
+    /** Isolates a folio, replaces its PTEs by migration entries, follows {@code work}, and maps the folio again. */
     private Goal withMigrationEntries(Pfn head, Goal work) {
         // This goal takes one Unmap step for each PTE that maps the folio.
         Goal unmapEverywhere = m -> firstPossibleAtMappings(m, head, Migrate.Unmap::new);
@@ -164,9 +170,9 @@ final class KernelActivities extends KernelGoals {
     /** The next step towards unlocking any folio that a migration has locked, or null if there is no such step. */
     private @Nullable Op stepToEndMigration(Machine m) {
         for (Pfn head : m.folios().keys()) {
-            Op op = m.folio(head).lock() == FolioLock.MIGRATION ? folioStep(m, head) : null;
-            if (op != null) {
-                return op;
+            Op stepToUnlock = m.folio(head).lock() == FolioLock.MIGRATION ? folioStep(m, head) : null;
+            if (stepToUnlock != null) {
+                return stepToUnlock;
             }
         }
         return null;

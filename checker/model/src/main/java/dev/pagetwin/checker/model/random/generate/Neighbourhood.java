@@ -35,20 +35,22 @@ final class Neighbourhood {
     }
 
     /**
-     * Collects the centre, the edges of its contpte block, the start of a random block, and whatever these addresses
-     * map. Adds a few random frames and slots, since steps that allocate need free ones.
+     * Collects the centre, the first and last address of its contpte block, the first address of the next block, and
+     * the first address of a random block. Also collects the frames, slots and offsets that these addresses map. Adds a
+     * few random frames and slots, since steps that allocate need free ones.
      */
     static Neighbourhood around(Machine m, Va centre, RandomNumbers random) {
         Bounds bounds = m.bounds();
         Neighbourhood near = new Neighbourhood(bounds);
-        int block = bounds.contPtes();
-        int blockStart = alignDown(centre.index(), block);
-        int randomBlockStart = alignDown(random.nextInt(bounds.vas()), block);
-        for (int va :
-                List.of(centre.index(), blockStart, blockStart + block - 1, blockStart + block, randomBlockStart)) {
+        int blockPages = bounds.contPtes();
+        int blockStart = alignDown(centre.index(), blockPages);
+        int nextBlockStart = blockStart + blockPages;
+        int randomBlockStart = alignDown(random.nextInt(bounds.vas()), blockPages);
+        for (int va : List.of(centre.index(), blockStart, nextBlockStart - 1, nextBlockStart, randomBlockStart)) {
+            // Wrap around at the end of the address space, which has vas() pages.
             near.add(m, Va.of(va % bounds.vas()));
         }
-        for (int length : List.of(1, block, 2 * block, 1 + random.nextInt(2 * block))) {
+        for (int length : List.of(1, blockPages, 2 * blockPages, 1 + random.nextInt(2 * blockPages))) {
             near.lengths.add(Math.min(length, bounds.vas()));
         }
         int folioPages = 1 << bounds.order();
@@ -56,6 +58,7 @@ final class Neighbourhood {
             near.frames.add(Pfn.of(alignDown(random.nextInt(bounds.pages()), folioPages)));
             near.slots.add(SlotId.of(alignDown(random.nextInt(bounds.slots()), folioPages)));
         }
+        // A machine may have regions of frames that hold the tags of other frames. Add one frame of each such region.
         for (Region region : bounds.regions()) {
             near.frames.add(Pfn.of(region.tagStart() + random.nextInt(region.tagPages())));
         }
@@ -66,6 +69,7 @@ final class Neighbourhood {
     private static int alignDown(int value, int alignment) {
         return value & -alignment;
     }
+
     /** Adds an address, and the folio, swap slot and file offset that it maps in each process. */
     private void add(Machine m, Va va) {
         addresses.add(va);
@@ -86,7 +90,8 @@ final class Neighbourhood {
     }
 
     /**
-     * The values for an argument, in a new list. An argument of a type that is not collected here gets all its values.
+     * The values from which an argument of a step is drawn, in a new list. If this class does not collect the
+     * argument's type (a boolean, for example), the list has every value that is possible on the machine.
      */
     List<@Nullable Object> valuesOf(OpKind.Arg arg) {
         boolean isLength = arg.name().equals("len") || arg.name().equals("size");

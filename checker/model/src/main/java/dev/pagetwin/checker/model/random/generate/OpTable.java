@@ -12,27 +12,31 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * All steps of one kind of operation that a {@link Generator} may choose: one for each combination of argument values.
- * Thread-safe.
+ * A table of all steps of one operation, such as mmap, from which a {@link Generator} draws at random. A <em>step</em>
+ * is the operation with a value for each argument. A step is <em>enabled</em> if the specification accepts it in the
+ * current state. Thread-safe.
  *
  * <p>The steps are numbered in a mixed radix, with one digit for each argument and the first argument as the lowest
- * digit. With 2 processes and 3 addresses, step 5 = 1 + 2 * 2 has process 1 and address 2. A step is built when it is
- * first drawn, so a table costs little however many steps it has.
+ * digit. With 2 processes and 4 addresses, the step with process 1 and address 3 has the number 1 + 2 * 3 = 7. A step
+ * is built when it is first drawn, so a table costs little however many steps it has.
  *
- * <p>A step's <em>guard</em> returns the reason why the specification rejects it in a state, or null if it is enabled.
- * <em>Content</em> arguments, such as the tag to store, do not affect the guard. They have no digit, and are drawn only
- * once an enabled step has been found.
+ * <p><em>Content</em> arguments, such as the tag to store, have no influence on whether a step is enabled. So they have
+ * no digit, and are drawn only once an enabled step has been found.
  */
 final class OpTable {
     /** The names of the content arguments. */
     private static final Set<String> CONTENT_ARGUMENTS = Set.of("data", "tag", "granule", "granules", "objects");
 
-    /** The most guards that one draw evaluates. */
+    /** The most steps that {@link #findEnabledStep} looks at. */
     private static final int MAX_TRIES = 24;
 
+    /** The size of the largest table that caches its steps. */
     private static final int MAX_CACHED = 4096;
 
-    /** A prime above every number of values, so that stepping through the table by it visits each step once. */
+    /**
+     * A search advances by this many steps, and wraps around. The stride is a prime larger than any radix, so it shares
+     * no factor with the table's size. The search therefore visits no step twice.
+     */
     private static final long STRIDE = 1_000_003;
 
     private final OpKind kind;
@@ -43,13 +47,20 @@ final class OpTable {
     /** The radix of each argument's digit: its number of values, or 1 for content. */
     private final int[] radices;
 
+    /** The number of steps. */
     private final int size;
 
-    /** The rejections that may depend on the first argument alone: see {@link FirstArgumentRejections}. */
+    /**
+     * The reasons for rejecting a step that usually depend on its first argument alone. For example, "no such process"
+     * rejects all steps of that process.
+     */
     private final Set<Rejection> firstArgumentRejections;
 
     private final boolean hasContent;
+
+    /** Whether some argument can inject a failure, such as a failed allocation. */
     private final boolean canFail;
+
     private final boolean continuesCall;
 
     /** The steps built so far, by number. Empty if the table is too large to cache. */
@@ -81,12 +92,12 @@ final class OpTable {
         return kind;
     }
 
-    /** Whether the operations are rejected while no process is in a call. */
+    /** Whether the operation continues a system call or page fault that an earlier step has begun. */
     boolean continuesCall() {
         return continuesCall;
     }
 
-    /** Whether the table has this operation, which must be of its kind. */
+    /** Whether the table has this step, which must belong to the table's operation. */
     boolean contains(Op op) {
         for (int i = 0; i < radices.length; i++) {
             Object value = kind.args().get(i).of(op);
@@ -97,13 +108,14 @@ final class OpTable {
         return true;
     }
 
-    /** Any operation, enabled or not, with the simplest content. */
+    /** A random step, enabled or not. Each content argument has its first value. */
     Op randomStep(RandomNumbers random) {
         return stepWithNumber(random.nextInt(size));
     }
 
     /**
-     * Searches a sample of the table for a step that is enabled and allowed. Returns null if the sample has none.
+     * Searches a random sample of the table for a step that is enabled in state {@code m}, and that {@code allowed}
+     * accepts. Returns null if the sample has none.
      *
      * @param mayFail whether the step may inject a failure, such as a failed allocation
      */
@@ -118,13 +130,15 @@ final class OpTable {
                 tries > 0 && Long.bitCount(rejectedFirstValues) < firstValueCount;
                 tries--) {
             number = (int) ((number + STRIDE) % size);
-            // The bit for this step's first argument; 0 if that argument has too many values for a bit set.
+            // The first argument is the lowest digit of the number. If it has more values than a long has bits, no bit
+            // is used, and no step is skipped.
             long firstValueBit =
                     firstValueCount <= FirstArgumentRejections.MAX_VALUES ? 1L << (number % firstValueCount) : 0;
             if ((rejectedFirstValues & firstValueBit) != 0) {
                 continue;
             }
             Op op = stepWithNumber(number);
+            // guard() returns the reason why the specification rejects the step, or null if the step is enabled.
             Rejection rejection = op.guard(m);
             if (rejection == null) {
                 Op complete = withContent(op, random);
@@ -135,6 +149,7 @@ final class OpTable {
             } else if (firstArgumentRejections.contains(rejection)
                     && FirstArgumentRejections.forStep(kind, op).contains(rejection)) {
                 // The rejection is due to the first argument alone, so skip the other steps with the same value.
+                // (The set is a quick check, and forStep() rules out the few exceptions.)
                 rejectedFirstValues |= firstValueBit;
             }
         }

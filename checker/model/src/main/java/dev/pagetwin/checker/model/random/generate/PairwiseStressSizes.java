@@ -17,9 +17,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The {@link StressSize}s of medium machines that fill swap, contpte blocks or dynamic tag storage. Each kind of
- * machine has several parameters. A {@link PairwiseTable} combines them, so that any two values of two parameters occur
- * together in some machine.
+ * Lists the machines of medium size for stress runs. A stress run is a long random test that fills the machine's swap,
+ * its contpte blocks or its tag storage with pages. A {@link StressSize} holds the machine, the number of pages to
+ * fill, and the number of steps to aim for.
+ *
+ * <p>Each kind of machine has several parameters. A {@link PairwiseTable} combines them, so that any two values of two
+ * parameters occur together in some machine.
  */
 final class PairwiseStressSizes {
     private static final List<Boolean> NO_OR_YES = List.of(false, true);
@@ -35,10 +38,12 @@ final class PairwiseStressSizes {
 
     private PairwiseStressSizes() {}
 
+    /** Machines on which a run writes tags to many pages, and swaps each of them out. */
     static List<StressSize> fillingSwap(RandomNumbers random) {
         PairwiseTable table = new PairwiseTable();
         Parameter<Integer> filledPages = table.addParameter(List.of(32, 80, 144));
         Parameter<Integer> processes = table.addParameter(List.of(1, 2, 3));
+        // A page has one granule for each tag, so this parameter stands for the page size.
         Parameter<Integer> granules = table.addParameter(List.of(GRANULES_4K, GRANULES_16K, GRANULES_64K));
         Parameter<SwappedMemory> memory = table.addParameter(SWAPPED_MEMORIES);
         Parameter<Integer> devices = table.addParameter(List.of(1, 2));
@@ -51,8 +56,10 @@ final class PairwiseStressSizes {
         for (Row row : table.generateRows(random)) {
             int pages = row.get(filledPages);
             int order = row.get(memory).folioOrder();
+            // Without spare slots, swap has little more room than the pages need.
             int nextMultipleOf32 = (pages / 32 + 1) * 32;
             int slots = row.get(hasSpareSlots) ? 4096 : nextMultipleOf32;
+            // Without spare frames, memory has room for only a few folios at a time.
             int framesOfThreeFolios = 3 * (1 << order);
             int frames = row.get(hasSpareFrames) ? pages + 16 : Math.max(FEW_FRAMES, framesOfThreeFolios);
             // A shmem file is a little longer than the range that maps it. Without shmem, the file is empty.
@@ -60,7 +67,7 @@ final class PairwiseStressSizes {
             // There are twice as many addresses as pages, so that mremap can move them.
             Bounds bounds = minimalMachine(row.get(hasSlotCache), row.get(isAsync))
                     .withPages(frames)
-                    .withSizes(row.get(processes), /* vas= */ 2 * pages, slots)
+                    .withSizes(row.get(processes), /* newVas= */ 2 * pages, slots)
                     .withGranules(row.get(granules))
                     .withOffsets(filePages)
                     .withOrder(order)
@@ -71,6 +78,7 @@ final class PairwiseStressSizes {
         return sizes;
     }
 
+    /** Machines on which a run maps large folios, each with one or two contpte blocks. */
     static List<StressSize> fillingContpteBlocks(RandomNumbers random) {
         PairwiseTable table = new PairwiseTable();
         Parameter<Integer> blocksPerFolio = table.addParameter(List.of(1, 2));
@@ -84,10 +92,11 @@ final class PairwiseStressSizes {
             int folioPages = row.get(ptesPerBlock) * row.get(blocksPerFolio);
             int pages = folioPages * row.get(folios);
             int folioOrder = Integer.numberOfTrailingZeros(folioPages);
+            int frames = pages + folioPages;
             Bounds bounds = minimalMachine(/* slotCache= */ false, /* async= */ false)
                     .withGranules(FEW_GRANULES)
-                    .withPages(pages + folioPages)
-                    .withSizes(row.get(processes), /* vas= */ 2 * pages, /* slots= */ folioPages)
+                    .withPages(frames)
+                    .withSizes(row.get(processes), /* newVas= */ 2 * pages, /* newSlots= */ folioPages)
                     .withOrder(folioOrder)
                     .withCont(row.get(ptesPerBlock));
             int number = sizes.size() + 1;
@@ -96,6 +105,10 @@ final class PairwiseStressSizes {
         return sizes;
     }
 
+    /**
+     * Machines with dynamic tag storage. There, the tags of a region of ordinary frames are kept in blocks of other
+     * frames, and the kernel reserves a block only when a tagged page needs it.
+     */
     static List<StressSize> fillingTagStorage(RandomNumbers random) {
         PairwiseTable table = new PairwiseTable();
         Parameter<Integer> blocks = table.addParameter(List.of(8, 18));
@@ -104,6 +117,7 @@ final class PairwiseStressSizes {
         Parameter<Integer> processes = table.addParameter(List.of(1, 2));
         Parameter<Boolean> isRegionUnaligned = table.addParameter(NO_OR_YES);
 
+        // REGION_STARTS lists the frames at which the region may begin. Only the first, frame 0, is aligned to a block.
         List<Integer> unalignedStarts = REGION_STARTS.subList(1, REGION_STARTS.size());
         List<StressSize> sizes = new ArrayList<>();
         for (Row row : table.generateRows(random)) {
@@ -111,7 +125,7 @@ final class PairwiseStressSizes {
             int folioPages = 1 << order;
             int pages = Math.max(72, folioPages);
             Bounds machine = minimalMachine(/* slotCache= */ false, /* async= */ false)
-                    .withSizes(row.get(processes), /* vas= */ pages + folioPages, /* slots= */ 4);
+                    .withSizes(row.get(processes), /* newVas= */ pages + folioPages, /* newSlots= */ 4);
             int regionStart = row.get(isRegionUnaligned) ? random.pick(unalignedStarts) : 0;
             Bounds bounds = withTagStorage(machine, row.get(blocks), row.get(pagesPerBlock), regionStart);
             int number = sizes.size() + 1;

@@ -20,10 +20,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A start state of short runs: a large folio with tags, of which one page was dropped or replaced. Code that takes one
- * page for the whole folio goes wrong there, and random steps seldom get there with steps to spare.
+ * A state from which short random runs start: a large folio with tags, of which one page was dropped or replaced. This
+ * state exposes code that looks at one page and assumes that the rest of the folio is alike. A short run from boot
+ * would seldom reach the state with enough steps left to show such a bug.
  *
- * @param ops the steps from boot
+ * @param preset the size of the machine, and the operations that the run may use
+ * @param ops the steps that lead from boot to the state
  */
 public record PartialFolio(Preset preset, List<Op> ops) {
     private static final MmId MM = MmId.of(0);
@@ -32,48 +34,60 @@ public record PartialFolio(Preset preset, List<Op> ops) {
     public static List<PartialFolio> all() {
         List<PartialFolio> starts = new ArrayList<>();
         for (int order : List.of(1, 2)) {
+            // The number of PTEs in a contpte block. 0 turns contpte off.
             for (int contPtes : List.of(0, 2)) {
                 Preset preset = preset(order, contPtes);
-                for (Va va : List.of(Va.of(0), Va.of((1 << order) - 1))) {
-                    starts.add(new PartialFolio(preset, dropping(order, va)));
-                    starts.add(new PartialFolio(preset, replacing(order, va)));
+                Va lastPage = Va.of((1 << order) - 1);
+                for (Va va : List.of(Va.of(0), lastPage)) {
+                    starts.add(new PartialFolio(preset, stepsToDrop(order, va)));
+                    starts.add(new PartialFolio(preset, stepsToReplace(order, va)));
                 }
             }
         }
         return starts;
     }
 
+    /** A machine with room for a few folios of this order, on which all operations are allowed. */
     private static Preset preset(int order, int contPtes) {
-        int pages = 1 << order;
+        int folioPages = 1 << order;
         Bounds bounds = new Bounds(
                         /* mms= */ 2,
-                        2 * pages,
-                        3 * pages,
-                        2 * pages,
+                        /* vas= */ 2 * folioPages,
+                        /* pages= */ 3 * folioPages,
+                        /* slots= */ 2 * folioPages,
                         /* granules= */ 1,
                         /* tags= */ 16,
                         /* data= */ 2,
                         Profile.DEFAULT)
                 .withOrder(order)
                 .withCont(contPtes);
-        return new Preset("partial-folio", "a folio that lacks a page", bounds, Preset.MORE, Set.of());
+        Set<String> allOptionalOperations = Preset.MORE;
+        Set<String> disabledOperations = Set.of();
+        return new Preset(
+                "partial-folio", "a folio that lacks a page", bounds, allOptionalOperations, disabledOperations);
     }
 
-    private static List<Op> dropping(int order, Va dropped) {
+    /** Faults in a folio at address 0, gives each of its pages a different tag, and drops one page. */
+    private static List<Op> stepsToDrop(int order, Va dropped) {
+        int folioPages = 1 << order;
         List<Op> ops = new ArrayList<>();
-        ops.add(new Mmap(MM, Va.of(0), 1 << order, Prot.RW, /* mte= */ true));
+        ops.add(new Mmap(MM, Va.of(0), folioPages, Prot.RW, /* mte= */ true));
         ops.add(new Large.Fault(MM, Va.of(0), order, Pfn.of(0)));
-        for (int page = 0; page < 1 << order; page++) {
+        for (int page = 0; page < folioPages; page++) {
+            // Stg is the instruction that stores a tag.
             ops.add(new Stg(MM, Va.of(page), /* granule= */ 0, /* tag= */ 1 + page));
         }
-        ops.add(new Madvise(MM, dropped, 1, Advice.DONTNEED));
+        // The Madvise step only begins the call. The Zap step clears the PTE.
+        ops.add(new Madvise(MM, dropped, /* len= */ 1, Advice.DONTNEED));
         ops.add(new Zap(MM));
         return ops;
     }
 
-    private static List<Op> replacing(int order, Va replaced) {
-        List<Op> ops = dropping(order, replaced);
-        ops.add(new Fault(MM, replaced, /* write= */ true, Pfn.of(1 << order)));
+    /** Drops one page of a folio, and faults in a new page at its address. */
+    private static List<Op> stepsToReplace(int order, Va replaced) {
+        List<Op> ops = stepsToDrop(order, replaced);
+        Pfn frameAfterFolio = Pfn.of(1 << order);
+        ops.add(new Fault(MM, replaced, /* write= */ true, frameAfterFolio));
         return ops;
     }
 }

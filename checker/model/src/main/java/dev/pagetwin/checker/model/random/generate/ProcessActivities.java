@@ -34,21 +34,28 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of the {@link Activities} that a process performs: reads and writes with their page faults, fork, mremap,
- * mprotect and discarding a page. The process's <em>range</em> is the half of its address space that it has mapped.
+ * Supplies the steps of the {@link Activities} that a process performs: reads and writes with their page faults, fork,
+ * mremap, mprotect and discarding a page. A process maps half of its address space, called its <em>range</em>.
  *
- * <p>Each activity is a {@link Goal}: a function from a state of the specification ({@code m}, or {@code now} for a
- * later state) to the next step, or to null at its end. {@link Goal#REACHED} has no steps, and stands for "does not
- * apply here". {@code a.then(b)} follows two goals in turn, and {@code a.once()} takes only one step of a goal.
+ * <p>Each activity is returned as a {@link Goal}. A goal is a function that takes a state of the specification
+ * ({@code m} or {@code now}), and returns the next step, or null at the end. Goals are built from these parts:
  *
- * <p>The goals may use every operation. They reuse a freed frame or slot at once, so that a stale reference to it has a
- * visible effect.
+ * <ul>
+ *   <li>{@link Goal#REACHED} has no steps, and stands for "does not apply here".
+ *   <li>{@code goalOfOneStep(x, y)} takes a single step: x if that is possible, and else y.
+ *   <li>{@code a.then(b)} follows two goals in turn, and {@code a.once()} takes only one step of a goal.
+ *   <li>{@code withFreeFrames} finds free frames, and builds a step that uses them.
+ * </ul>
+ *
+ * <p>The goals reuse a freed frame or slot at once, so that a stale reference to it has a visible effect.
  */
 final class ProcessActivities extends KernelGoals {
     /** The number of pages in the largest folio. */
     private final int folioPages;
 
     private final int rangePages;
+
+    /** Whether the range maps a shmem file. That is so whenever the machine has such a file. */
     private final boolean isShmem;
 
     ProcessActivities(Bounds bounds) {
@@ -58,7 +65,12 @@ final class ProcessActivities extends KernelGoals {
         this.isShmem = bounds.offsets() > 0;
     }
 
-    /** The goal of a process's activity on the page at {@code va}. Its range begins at {@code start}. */
+    /**
+     * The goal of a process's activity on the page at {@code va}. The four kinds of read differ only in how they handle
+     * a swap fault.
+     *
+     * @param start the first address of the process's range
+     */
     Goal begin(Kind kind, Machine m, MmId mm, Va start, Va va) {
         Offset offset = m.offset(mm, va);
         return switch (kind) {
@@ -100,7 +112,7 @@ final class ProcessActivities extends KernelGoals {
     private Goal move(MmId mm, Va start, Va va) {
         Va otherHalf = Va.of(start.index() < rangePages ? rangePages : 0);
         Va samePageInOtherHalf = Va.of((va.index() + rangePages) % (2 * rangePages));
-        Op moveRange = new Mremap(mm, start, rangePages, rangePages, otherHalf);
+        Op moveRange = new Mremap(mm, start, /* len= */ rangePages, /* size= */ rangePages, otherHalf);
         Op movePage = new Mremap(mm, va, /* len= */ 1, /* size= */ 1, samePageInOtherHalf);
         return wholeSystemCall(mm, moveRange, movePage);
     }
@@ -135,7 +147,7 @@ final class ProcessActivities extends KernelGoals {
         return vma.mte() ? protect : protect.then(write(mm, va));
     }
 
-    /** Maps the range of a process that has none. */
+    /** The step that maps the range, in a process that has mapped nothing yet. */
     Op mmap(MmId mm, boolean mte) {
         return isShmem
                 ? new Shmem.Mmap(mm, Va.of(0), rangePages, Offset.of(0), Prot.RW, mte)
@@ -169,7 +181,10 @@ final class ProcessActivities extends KernelGoals {
         return faultIn(mm, va, /* write= */ true, /* preferred= */ Goal.REACHED).then(store.once());
     }
 
-    /** One more than the highest tag in the first granule of any page or slot. Wraps around to 1. */
+    /**
+     * One more than the highest tag in use, counting the first tag of each frame and slot. After the largest possible
+     * tag, the result wraps around to 1, which may be in use.
+     */
     private static int unusedTag(Machine m) {
         int highest = 0;
         for (Pfn pfn : m.bounds().pfns()) {
@@ -185,7 +200,8 @@ final class ProcessActivities extends KernelGoals {
     /**
      * Takes the page faults that an access needs, but not the access itself.
      *
-     * @param preferred gives the step to prefer while a fault is in progress; {@link Goal#REACHED} for no preference
+     * @param preferred a fault can often go on in several ways. This goal supplies the step to take whenever possible.
+     *     {@link Goal#REACHED} means no preference
      */
     private Goal faultIn(MmId mm, Va va, boolean write, Goal preferred) {
         Op access = write ? new Store(mm, va, /* data= */ 0) : new Load(mm, va);
@@ -194,7 +210,7 @@ final class ProcessActivities extends KernelGoals {
                 return null;
             }
             if (m.mmapLocked(mm)) {
-                // A fault or another call is in progress. Continue it with the preferred step, or else its usual step.
+                // A fault or system call is in progress. Take the preferred step, or else the call's default next step.
                 Op chosen = preferred.next(m);
                 return chosen != null ? chosen : callStep(m, mm);
             }

@@ -10,11 +10,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The setting of an {@link InterruptedRun}, which is a test that interrupts one activity on a folio with other
- * activities. A situation says what kind of folio that is, and what machine surrounds it. Each component is one
- * dimension of a table of test cases, and one situation is a <em>row</em> of that table. There are too many rows to
- * run, so {@link #coveringAllPairs} picks a few by pairwise testing: any two values of different dimensions, such as
- * shmem and a synchronous device, occur together in some picked row.
+ * Describes the folio and the machine for one race test ({@link InterruptedRun}). Such a test interrupts one activity
+ * on the folio, such as a swap-out, with other activities.
+ *
+ * <p>Each component of this record is a parameter of the test. Think of a table of all their combinations: one
+ * situation is a <em>row</em> of that table. There are too many rows to run, so {@link #coveringAllPairs} picks a few
+ * by pairwise testing: any two values of different parameters, such as shmem and a synchronous device, occur together
+ * in some picked row.
  *
  * <p>A situation also builds its machine, in {@link #bounds}. {@link RaceStartStates} builds the states of that machine
  * in which races begin.
@@ -38,9 +40,9 @@ record RaceSituation(
     }
 
     /**
-     * Whether tag storage is fixed or dynamic. Dynamic tag storage may hold ordinary data while no tags need it. A
-     * block of dynamic storage has two frames here, and the constant says which of them held ordinary data before the
-     * block was needed for tags.
+     * Whether the memory for tags is static (reserved for good) or dynamic. Dynamic tag storage may hold ordinary data
+     * while no tags need it. The kernel reserves it in blocks, which have two frames here. Each {@code DATA_WAS_IN}
+     * constant means dynamic storage, and says which frames of a block held data before the block was needed for tags.
      */
     enum TagStorage {
         STATIC,
@@ -48,6 +50,7 @@ record RaceSituation(
         DATA_WAS_IN_LAST_FRAME(1),
         DATA_WAS_IN_BOTH_FRAMES(0, 1);
 
+        /** The indexes of those frames within their block. */
         final List<Integer> framesWithData;
 
         TagStorage(Integer... framesWithData) {
@@ -86,7 +89,7 @@ record RaceSituation(
         IN_SWAP
     }
 
-    /** A property of the folio that makes many calls on it give up early. */
+    /** A property of the folio that makes many system calls and kernel activities give up early. */
     enum Obstacle {
         NONE,
         PROT_NONE,
@@ -103,10 +106,11 @@ record RaceSituation(
     }
 
     /**
-     * Picks a few rows that together contain every possible pair of values. Only rows whose machine passes
-     * {@code applies} are considered.
+     * Picks a few rows that together contain every possible pair of values.
+     *
+     * @param isSupported whether the implementation under test supports a machine. Other machines' rows are left out
      */
-    static List<RaceSituation> coveringAllPairs(Predicate<Bounds> applies) {
+    static List<RaceSituation> coveringAllPairs(Predicate<Bounds> isSupported) {
         List<RaceSituation> rows = new ArrayList<>();
         for (Memory memory : Memory.values()) {
             for (Device device : Device.values()) {
@@ -115,20 +119,20 @@ record RaceSituation(
                 }
             }
         }
-        rows.removeIf(row -> !applies.test(row.bounds()));
+        rows.removeIf(row -> !isSupported.test(row.bounds()));
         return PairwiseSelection.chooseCovering(rows, row -> row.testedPairs(/* further= */ List.of()));
     }
 
     /**
-     * Lists every row for a private page without an obstacle whose machine passes {@code applies}. All rows have the
-     * same {@link TagStorage}, namely the first constant for which any row passes.
+     * Lists the supported rows for a private page without an obstacle. Uses only one kind of {@link TagStorage}: the
+     * first kind that is supported.
      */
-    static List<RaceSituation> ofPrivatePages(Predicate<Bounds> applies) {
+    static List<RaceSituation> ofPrivatePages(Predicate<Bounds> isSupported) {
         for (TagStorage storage : TagStorage.values()) {
             List<RaceSituation> rows = Stream.of(Device.values())
                     .flatMap(device -> rowsOf(Memory.PRIVATE, device, storage).stream())
-                    .filter(row -> row.obstacle == Obstacle.NONE && applies.test(row.bounds()))
-                    // Without a neighbour its place means nothing, so one of the two rows suffices.
+                    .filter(row -> row.obstacle == Obstacle.NONE && isSupported.test(row.bounds()))
+                    // If there is no neighbour, the RESIDENT and IN_SWAP rows are the same test. Keep only the first.
                     .filter(row -> row.tagging.hasNeighbour() || row.neighbour == NeighbourPlace.RESIDENT)
                     .toList();
             if (!rows.isEmpty()) {
@@ -155,13 +159,12 @@ record RaceSituation(
     }
 
     /**
-     * The pairs of values that a run in this row tests. A pair is a list of two, such as {@code [SHMEM, ASYNC]}, and is
-     * only compared for equality.
+     * The pairs of values that a test of this row covers. A pair is a list of two, such as {@code [SHMEM, ASYNC]}.
      *
-     * <p>An obstacle ends calls before most other values matter, so a row with an obstacle counts only the pairs that
-     * contain the obstacle.
+     * <p>An obstacle makes activities give up before most other values matter. So a row with an obstacle covers only
+     * the pairs that contain the obstacle.
      *
-     * @param further the values of dimensions that the caller adds to the table; they are paired like the row's own
+     * @param further the values of the caller's own test parameters. They are paired like the values of the row
      */
     List<List<Object>> testedPairs(List<Object> further) {
         List<Object> values = new ArrayList<>(values());
@@ -173,8 +176,8 @@ record RaceSituation(
         if (obstacle != Obstacle.NONE) {
             return values.stream().map(value -> List.of(value, obstacle)).toList();
         }
-        // Two combinations of values take code paths of their own, so each must be paired with all other values. To
-        // achieve that, a string stands for the combination as one more value. The text of the string does not matter.
+        // The two special cases below take code paths of their own. So each counts as one more value, which
+        // gets paired with all others. A string serves as that value, and its text does not matter.
         if (isPlain()) {
             values.add("plain on " + device);
         }
@@ -195,7 +198,7 @@ record RaceSituation(
     }
 
     /**
-     * Whether this is the simplest situation: a private page with tags, fixed tag storage, no neighbour and no
+     * Whether this is the simplest situation: a private page with tags, static tag storage, no neighbour and no
      * obstacle.
      */
     boolean isPlain() {
@@ -206,16 +209,16 @@ record RaceSituation(
     }
 
     /**
-     * The values of this row that select code paths in the generic memory management code, whatever the tags are. Like
-     * a pair, the list is only compared for equality. It is empty if the row has an obstacle, which cuts those paths
-     * short.
+     * The properties of this row that decide which path the generic mm code takes, such as shmem or private memory. The
+     * caller pairs them with its own test parameters. The list is empty if the row has an obstacle, because the code
+     * then gives up early on every path.
      */
     List<Object> valuesThatSelectCodePaths() {
         if (obstacle != Obstacle.NONE) {
             return List.of();
         }
         boolean hasDynamicTagStorage = tagStorage != TagStorage.STATIC;
-        // The labels keep the two booleans distinct from each other.
+        // As bare booleans, a "true" for dynamic storage would equal a "true" for the neighbour. So each gets a label.
         return List.of(memory, device, "dynamic: " + hasDynamicTagStorage, "neighbour: " + tagging.hasNeighbour());
     }
 
@@ -227,24 +230,25 @@ record RaceSituation(
     }
 
     /**
-     * Builds the machine. It has either a neighbouring folio or a second process. Having both would make four times as
-     * many cases. The <em>range</em> is the part of the address space that is mapped.
+     * Builds the machine. It has either a neighbouring folio or a second process. Having both would give four times as
+     * many ways to interrupt an activity.
      */
     Bounds bounds() {
         int order = memory == Memory.LARGE_FOLIO ? 1 : 0;
         int folioPages = 1 << order;
         int mappedFolios = tagging.hasNeighbour() ? 2 : 1;
-        int range = mappedFolios * folioPages;
+        int mappedPages = mappedFolios * folioPages;
         int frames = 4 * folioPages;
         Profile profile = device == Device.SYNC ? Activities.SYNC_DEVICE : Activities.ASYNC_DEVICE;
         int processes = tagging.hasNeighbour() ? 1 : 2;
         int slots = 2 * folioPages;
         // Half of the addresses stay free as the target of mremap.
-        int addresses = 2 * range;
+        int addresses = 2 * mappedPages;
+        int shmemFilePages = memory == Memory.SHMEM ? mappedPages : 0;
         Bounds bounds = new Bounds(
                         processes, addresses, frames, slots, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, profile)
                 .withOrder(order)
-                .withOffsets(memory == Memory.SHMEM ? range : 0);
+                .withOffsets(shmemFilePages);
         if (tagStorage == TagStorage.STATIC) {
             return bounds;
         }

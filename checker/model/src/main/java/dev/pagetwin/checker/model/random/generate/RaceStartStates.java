@@ -18,15 +18,20 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds the states in which the races of an {@link InterruptedRun} begin. A state is reached in three phases:
+ * Builds the start states for race tests ({@link InterruptedRun}). A {@link RaceSituation} describes the folio under
+ * test and its machine. A start state is reached in three phases:
  *
  * <ol>
- *   <li>Map and write the folio under test, and its <em>neighbour</em> (a second folio) if the situation has one.
- *   <li>Apply a few {@link Activities} to the folio, such as a whole swap-out and then a read.
- *   <li>Add the situation's <em>obstacle</em>: a pin, {@code PROT_NONE}, or both.
+ *   <li>Map and write the folio, and its <em>neighbour</em> (a second folio) if the situation has one.
+ *   <li>Apply a few activities to the folio. An activity is an action of several steps, such as a swap-out or a read.
+ *   <li>Add the situation's <em>obstacle</em>, if it has one: a pin, {@code PROT_NONE}, or both.
  * </ol>
  *
+ * <p>The process maps the lower half of its address space. The folio lies at the end of that range, and the neighbour
+ * at its start.
+ *
  * @param bounds the situation's machine, with the settings of the implementation under test
+ * @param activities turns an activity into a {@link Goal}, which supplies the activity's steps one by one
  */
 record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activities) {
     private static final MmId FIRST_MM = MmId.of(0);
@@ -41,7 +46,7 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
      * @param history the activities that the folio has gone through since it was written
      */
     record Start(Machine state, List<Op> steps, List<Kind> history) {
-        /** The start state after the steps of a goal. The history stays as it is. */
+        /** Takes the steps of a goal from this state, and returns the result. The history is not extended. */
         private Start then(Goal goal) {
             List<Op> longer = new ArrayList<>(steps);
             // simulate() takes the goal's steps on the specification, and appends them to the list.
@@ -69,8 +74,8 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
                 }
             }
         }
-        // The folio ends the mapped range, which is the lower half of the address space.
-        Va lastPageOfFolio = Va.of(bounds.vas() / 2 - 1);
+        int mappedPages = bounds.vas() / 2;
+        Va lastPageOfFolio = Va.of(mappedPages - 1);
         List<Start> withObstacle = new ArrayList<>();
         for (Start start : starts.values()) {
             Start obstructed = addObstacle(start, lastPageOfFolio);
@@ -81,24 +86,22 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
         return List.copyOf(withObstacle);
     }
 
-    /**
-     * The state after the folio and its neighbour are written. The folio lies at the end of the mapped range, and the
-     * neighbour at its start.
-     */
+    /** The state after the first phase: the folio and its neighbour are written, and the neighbour may be in swap. */
     private Start afterFirstWrites() {
         Tagging tagging = situation.tagging();
         ProcessActivities process = activities.ofProcess();
         int folioPages = 1 << bounds.order();
-        int range = bounds.vas() / 2;
+        int mappedPages = bounds.vas() / 2;
         boolean allHaveTags = tagging == Tagging.TAGGED || tagging == Tagging.TAGGED_BESIDE_TAGGED;
-        Op mmap = process.mmap(FIRST_MM, allHaveTags);
+        Op mmap = process.mmap(FIRST_MM, /* mte= */ allHaveTags);
         Machine afterMmap = mmap.step(Machine.boot(bounds)).machine();
         Start start = new Start(afterMmap, List.of(mmap), /* history= */ List.of());
-        // Write to the last page of each folio. If only one folio has tags, mprotect enables them afterwards.
-        for (int page = folioPages - 1; page < range; page += folioPages) {
+        // Write to the last page of each folio. If only one of two folios is to have tags, the mmap has not enabled
+        // them. That folio then needs an mprotect, and a second write that stores a tag.
+        for (int page = folioPages - 1; page < mappedPages; page += folioPages) {
             Va va = Va.of(page);
             start = start.then(process.write(FIRST_MM, va));
-            boolean isNeighbour = page != range - 1;
+            boolean isNeighbour = page != mappedPages - 1;
             boolean needsTags = isNeighbour ? tagging.neighbourHasTags() : tagging.hasTags();
             if (!allHaveTags && needsTags) {
                 start = start.then(process.enableTags(FIRST_MM, va)).then(process.write(FIRST_MM, va));
@@ -107,8 +110,8 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
         if (!tagging.hasNeighbour() || situation.neighbour() != NeighbourPlace.IN_SWAP) {
             return start;
         }
-        // An activity counts pages from the end of the range, so this is the last page of the neighbour.
-        Activity swapOutNeighbour = new Activity(Kind.SWAP_OUT, FIRST_MM, folioPages);
+        // An activity counts pages backwards. Page 0 is the folio's last page, so page folioPages is the neighbour's.
+        Activity swapOutNeighbour = new Activity(Kind.SWAP_OUT, FIRST_MM, /* page= */ folioPages);
         return start.then(activities.begin(swapOutNeighbour, start.state()));
     }
 

@@ -35,28 +35,27 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Supplies the goals of one random run. A {@link Goal} is an action of several steps, such as "write to this page" or
- * "swap this folio out", that yields its next step for each state. {@link KernelGoals} knows how the kernel carries
- * such actions out. This class adds what user programs do, and makes the kernel's choices at random.
+ * "swap this folio out". Given a state {@code m} of the specification, it returns its next step. {@link KernelGoals}
+ * knows how the kernel carries such actions out. This class adds what user programs do, and makes the kernel's choices
+ * at random.
  *
- * <p>The goal {@code a.then(b)} follows two goals in turn. {@link Goal#REACHED} is the goal without steps, and so means
- * "do nothing".
+ * <p>{@code a.then(b)} follows two goals in turn. {@code goalOfOneStep(x)} takes the step x if that is possible.
+ * {@link Goal#REACHED} is the goal without steps, and so means "do nothing".
  *
- * <p>A parameter named {@code m} is a state of the specification. A <em>save</em> is a step that copies a folio's tags
- * aside for swap. The <em>design</em> is the implementation under test.
+ * <p>A <em>save</em> is a step that copies a folio's tags aside for swap.
  */
 final class RandomGoals extends KernelGoals {
-    /**
-     * A save is assumed to allocate at most this often for each page. So for a folio of one page,
-     * {@link #randomAllocationFailure} picks the first allocation to fail among allocations 1 to 4.
-     */
+    /** A save is assumed to make at most this many memory allocations for each page of the folio. */
     private static final int ALLOCATIONS_PER_PAGE = 4;
 
+    /** The size of the machine, and which optional groups of operations, such as "split", the run may use. */
     private final Preset preset;
+
     private final RandomNumbers random;
     private final RandomTagPatterns tagPatterns;
 
-    /** Whether a save of the design may make more allocations than the same save of the specification. */
-    private boolean designMayAllocateMore;
+    /** Whether the run allows the implementation to make more allocations in a save than the specification does. */
+    private boolean implementationMayAllocateMore;
 
     /** Creates goals that allocate frames and slots from a random position on. */
     RandomGoals(Preset preset, Predicate<Op> allowed, RandomNumbers random) {
@@ -76,8 +75,8 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * Allocates from {@code count} frames or slots. With stride 0, a freed frame or slot is reused at once. With stride
-     * 1, allocation moves on to the next.
+     * An allocator for {@code count} frames or slots, which begins its search at a random position. With stride 0, it
+     * reuses a freed frame or slot at once. With stride 1, it moves on to the next.
      */
     private static Placement randomPlacement(int count, RandomNumbers random) {
         return new Placement(count, /* first= */ random.nextInt(count), /* stride= */ random.nextInt(2));
@@ -91,8 +90,8 @@ final class RandomGoals extends KernelGoals {
         MmId mm = random.pick(m.mms().keys());
         List<Va> mapped = m.mm(mm).vmas().keys();
         if (mapped.isEmpty() || m.mmapLocked(mm)) {
-            // The process has no memory, or is in a call. On a machine with large folios a call takes many steps, so it
-            // needs a goal to finish. On other machines it is left in progress, so that other steps can race with it.
+            // The process has no memory, or is in the middle of a system call or fault. With large folios such a call
+            // takes many steps, so finish it now. Otherwise leave it in progress, so that other steps can race with it.
             boolean machineHasLargeFolios = m.bounds().order() > 0;
             return machineHasLargeFolios ? finishCall(mm) : Goal.REACHED;
         }
@@ -116,7 +115,7 @@ final class RandomGoals extends KernelGoals {
             return enableTags(mm, range.get(0), range.size()).then(write(mm, va));
         }
         if (page != null && m.folio(page).large() && preset.isOn("split") && random.oneIn(3)) {
-            // Make one page differ first, to test that the split keeps each page's own tags and flags.
+            // Give one page tags first, to test that the split keeps each page's own tags and flags.
             return tagOnePage(m, mm, va).then(split(m.head(page), m.folio(page).order()));
         }
         boolean hasContpte = m.bounds().cont() > 1;
@@ -160,8 +159,8 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * Forks, lets the child exit, and writes, so that the write fault reuses a PMD mapping. Random single steps nearly
-     * always split the mapping before they get there.
+     * Forks, lets the child exit, and writes, so that the write fault reuses a huge page instead of copying it. Random
+     * single steps would nearly always split the PMD mapping before the write.
      */
     private Goal writeAfterChildExits(MmId mm, MmId child, Va va) {
         return goalOfOneStep(new Fork(mm, child))
@@ -172,9 +171,9 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * With contpte, half of the time makes the PTEs at an address clean and old by {@code MADV_FREE}. The hardware
-     * races with the kernel by setting a PTE's dirty or access flag. After a fault both flags are set already, so they
-     * must be cleared before a race can happen.
+     * Prepares a race in which the hardware sets a PTE's dirty or access flag. After a fault both flags are set
+     * already, so this goal clears them by {@code MADV_FREE}. It does so only half of the time, and only on a machine
+     * with contpte.
      */
     Goal perhapsMakePtesCleanAndOld(MmId mm, Va va) {
         boolean hasContpte = preset.bounds().cont() > 1;
@@ -197,14 +196,16 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * Chooses the memory for a fault. With dynamic tag storage, where the frames for tags may also hold untagged data,
-     * the fault sometimes gets one of those frames. Otherwise it gets a large folio if one fits, and else one page.
+     * Chooses the memory for a fault: a large folio if one fits, and else one page.
+     *
+     * <p>A machine with <em>dynamic tag storage</em> lends the frames for tags to untagged data, until it needs them
+     * for tags. On such a machine, an untagged fault sometimes gets one of those frames.
      */
     @Override
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
         boolean hasDynamicTagStorage = m.managed();
         if (hasDynamicTagStorage && !m.mm(mm).vmas().at(va).mte() && random.nextBoolean()) {
-            // Untagged data in tag storage must be migrated away when that storage is needed for tags.
+            // Place the page in tag storage, so that the kernel must later migrate it away to make room for tags.
             Region region = random.pick(m.bounds().regions());
             Pfn storageFrame = Pfn.of(region.tagStart() + random.nextInt(region.tagPages()));
             Op inStorage = firstPossible(m, new Fault(mm, va, write, storageFrame));
@@ -270,10 +271,10 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * Writes a folio to swap while allocations fail. A failed save leaves the folio in memory, and the goal tries
-     * again.
+     * Swaps a folio out, and injects allocation failures into the saves. A failed save leaves the folio in memory, and
+     * the goal tries again.
      *
-     * @param failing is asked before each save which of its allocations fail
+     * @param failing is asked before each save which of the save's allocations are to fail
      */
     Goal swapOut(Pfn page, Supplier<Op.Alloc> failing) {
         Goal withoutFailures = swapOut(page);
@@ -288,14 +289,16 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * Returns the save with the allocation failure, or without it if a correct design could then look wrong.
+     * Returns the save with the injected failure, if the two models can still be compared afterwards. Otherwise returns
+     * the save without a failure.
      *
-     * <p>For example, allocation 3 is to fail, but the specification makes only one, and succeeds. A design that makes
-     * three would fail. The run accepts that difference only if {@link #designMayAllocateMore} is set.
+     * <p>For example, allocation 3 is to fail. The specification makes only one allocation, so its save succeeds. A
+     * correct implementation that makes three allocations would fail. The run would report that difference as a bug,
+     * unless {@link #implementationMayAllocateMore} is set.
      */
     private Op injectIfComparable(SavesTags save, Op.Alloc failing, Machine m) {
         Op injected = save.withTagalloc(failing);
-        if (designMayAllocateMore) {
+        if (implementationMayAllocateMore) {
             return injected;
         }
         boolean specificationFails = injected.step(m).result() instanceof Result.Failed;
@@ -303,8 +306,8 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * Draws which allocation of a save fails, and whether later ones fail too. Most saves make a few allocations for
-     * each page.
+     * Draws which allocation of a save fails, and whether later ones fail too. If folios have only one page, the first
+     * to fail is among allocations 1 to 4.
      */
     static Op.Alloc randomAllocationFailure(Bounds bounds, RandomNumbers random) {
         int folioPages = 1 << bounds.order();
@@ -312,9 +315,9 @@ final class RandomGoals extends KernelGoals {
         return new Op.Alloc(/* nth= */ random.nextLogUniform(most), /* lasting= */ random.nextBoolean());
     }
 
-    /** Sets {@link #designMayAllocateMore}, which holds if the run lets the design make its own legal choices. */
+    /** Sets {@link #implementationMayAllocateMore} from how strictly the run compares the models, and returns this. */
     RandomGoals adaptFailuresTo(Compare compare) {
-        designMayAllocateMore = compare.permitsDesignChoices();
+        implementationMayAllocateMore = compare.permitsDesignChoices();
         return this;
     }
 
@@ -326,8 +329,8 @@ final class RandomGoals extends KernelGoals {
         }
         Goal unmapToMigrationEntries = unmapForMigration(head);
         // An uneven split halves the folio, and then again only the half with the head page, down to the new order.
-        // A busy split would be one that fails, because another task holds a reference.
         boolean uneven = order > 2 && random.oneIn(3);
+        // "busy" would make the split fail, as if another task held a reference to the folio.
         return unmapToMigrationEntries
                 .then(goalOfOneStep(new Split(head, /* busy= */ false, newOrder, uneven)))
                 .then(finishAllWork());

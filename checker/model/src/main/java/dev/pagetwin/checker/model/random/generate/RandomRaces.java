@@ -26,12 +26,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>A {@link PteRace}: while the step changes a contpte block, hardware sets the dirty or access bit of one of its
  *       PTEs, or a lockless reader (fast GUP) reads one.
- *   <li>A {@link LockRace}: one of the design's trylocks finds its lock busy.
+ *   <li>A {@link LockRace}: one of the implementation's trylocks finds its lock busy.
  * </ul>
  */
 record RandomRaces(RandomNumbers random) {
     /**
-     * A run with busy locks draws a number n from this list, and one step in n then gets a lock race. The rates are
+     * A run with lock races draws a number n from this list, and one step in n then gets a lock race. The rates are
      * high because some bugs need several lock races in a row.
      */
     private static final List<Integer> LOCK_RACE_ONE_IN = List.of(1, 2, 4);
@@ -40,17 +40,18 @@ record RandomRaces(RandomNumbers random) {
     private static final int READER_ONE_IN = 4;
 
     /**
-     * Hardware races with one of a step's first PTE writes, up to this many. Unfolding a contpte block and changing it
-     * takes about that many writes.
+     * Hardware updates a PTE just before the step writes that PTE for the nth time. This is the largest n. Unfolding a
+     * contpte block and changing it takes about that many writes.
      */
     private static final int MAX_RACED_WRITE = 6;
 
-    /** Hardware races with one of a step's first PTE reads, up to this many. */
+    /** The largest n if hardware updates the PTE just before the step's nth read of it instead. */
     private static final int MAX_RACED_READ = 24;
 
     /** Returns the step, perhaps with a race. The race hits a PTE in a contpte block that the step changes. */
     Op addPteRaceTo(Op op, Machine before) {
-        // A step with a race is compared in full, which costs much in a large machine.
+        // After a race, the whole states of the two models are compared. That is slow on a large machine, so only few
+        // steps get a race there.
         boolean getsRace;
         if (ModelSize.isLarge(before.bounds())) {
             getsRace = random.oneIn(ModelSize.stepsPerComparison(before.bounds()));
@@ -72,7 +73,9 @@ record RandomRaces(RandomNumbers random) {
         return op;
     }
 
+    /** The addresses whose PTEs differ between two states. */
     private static List<Va> changedPtes(Machine before, Machine after, MmId mm) {
+        // States are immutable, so the same page table object means that no PTE has changed.
         if (!after.alive(mm) || before.mm(mm).ptes() == after.mm(mm).ptes()) {
             return List.of();
         }
@@ -104,21 +107,29 @@ record RandomRaces(RandomNumbers random) {
         // A store makes the PTE dirty, and a load makes it young. If both are possible, one race in four is a load.
         boolean isLoad = !canBecomeDirty || (canBecomeYoung && random.oneIn(4));
         RacingAccess access = isLoad ? RacingAccess.LOAD : RacingAccess.STORE;
-        // Most races come just before a write, since that is after all the reads on which the written value depends.
+        // Most races come just before the step writes the PTE. The step has done its reads by then, so it may overwrite
+        // the bit that hardware has just set.
         boolean beforeWrite = !random.oneIn(6);
-        return new PteRace(
-                access, mm, va, beforeWrite, random.nextLogUniform(beforeWrite ? MAX_RACED_WRITE : MAX_RACED_READ));
+        int number = random.nextLogUniform(beforeWrite ? MAX_RACED_WRITE : MAX_RACED_READ);
+        return new PteRace(access, mm, va, beforeWrite, number);
     }
 
+    /**
+     * Draws a race with a lockless reader. If {@code beforeWrite} is set, the whole read happens just before the step's
+     * nth write to the block. Otherwise the whole step happens just before the reader's nth read of a PTE.
+     */
     private PteRace raceWithLocklessReader(MmId mm, Va va, int ptesPerBlock) {
         boolean beforeWrite = random.oneIn(3);
+        // Allow for about two accesses to each PTE of the block.
         int accessesOfBlock = 2 * ptesPerBlock;
-        // The race comes just before the step's PTE write or read with this number, counted from 1.
-        int number = 1 + (beforeWrite ? random.nextInt(accessesOfBlock + 1) : random.nextLogUniform(accessesOfBlock));
-        return new PteRace(RacingAccess.GUP, mm, va, beforeWrite, number);
+        int nth = 1 + (beforeWrite ? random.nextInt(accessesOfBlock + 1) : random.nextLogUniform(accessesOfBlock));
+        return new PteRace(RacingAccess.GUP, mm, va, beforeWrite, nth);
     }
 
-    /** Gives one step in {@code oneIn} a busy lock. Mostly its first trylock fails, since most steps have only one. */
+    /**
+     * Adds a lock race with a chance of one in {@code oneIn}. The race mostly hits the step's first trylock, since most
+     * steps have only one.
+     */
     private Op addLockRaceTo(Op op, int oneIn) {
         if (op instanceof Raced || !random.oneIn(oneIn)) {
             return op;
@@ -128,21 +139,23 @@ record RandomRaces(RandomNumbers random) {
     }
 
     /**
-     * From now on, another CPU may race with the steps of a run, if its machine has contpte or its design tries locks.
+     * Adds races to the further steps of a run: PTE races if the machine has contpte, and lock races if the
+     * implementation uses trylocks.
      */
     static void enableIn(LiveRun run, RandomNumbers random) {
-        // After a busy lock, a design may defer freeing, which hides leaks. So half of the runs have no busy locks.
-        boolean hasBusyLocks = run.triesLocks() && random.nextBoolean();
+        // An implementation that finds a lock busy may put off freeing memory, and a leak could then go unnoticed. So
+        // half of the runs have no lock races.
+        boolean hasLockRaces = run.triesLocks() && random.nextBoolean();
         // A run that compares only the results of steps gets no races.
         if (run.twin().comparison() == Compare.RESULTS) {
             return;
         }
         RandomRaces racer = new RandomRaces(random);
-        boolean hasBlocks = run.machine().bounds().cont() > 1;
-        int lockRaceOneIn = hasBusyLocks ? random.pick(LOCK_RACE_ONE_IN) : 0;
+        boolean hasContpte = run.machine().bounds().cont() > 1;
+        int lockRaceOneIn = hasLockRaces ? random.pick(LOCK_RACE_ONE_IN) : 0;
         run.withRaces((op, before) -> {
-            Op step = hasBusyLocks ? racer.addLockRaceTo(op, lockRaceOneIn) : op;
-            return hasBlocks ? racer.addPteRaceTo(step, before) : step;
+            Op step = hasLockRaces ? racer.addLockRaceTo(op, lockRaceOneIn) : op;
+            return hasContpte ? racer.addPteRaceTo(step, before) : step;
         });
     }
 }

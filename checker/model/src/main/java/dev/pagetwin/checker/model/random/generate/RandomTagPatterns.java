@@ -29,17 +29,21 @@ final class RandomTagPatterns extends KernelGoals {
     /** The number of adjacent granules that {@link #tagFixedGranules} tags. */
     private static final int DIFFERING_GRANULES = 4;
 
-    /** The patterns of tags that one step can store. A heap divides the page into objects, each with a tag. */
+    /**
+     * The patterns of tags that one step can store. A <em>heap</em> pattern divides the page into objects, and gives
+     * each object a tag, as malloc would.
+     */
     private enum StoredPattern {
         ONE_GRANULE,
         WHOLE_PAGE,
         ANY_RANGE,
         /** As many objects as the page has granules. */
         FINEST_HEAP,
+        /** A heap with a uniformly random number of objects. */
         ANY_HEAP,
         /** The heap that many pages of this run have in common. */
         COMMON_HEAP,
-        /** Like {@link #ANY_HEAP}, but small numbers of objects are as common as large numbers. */
+        /** A heap with a log-uniform number of objects: 2 to 3 objects are about as likely as 64 to 127. */
         HEAP_OF_ANY_SCALE
     }
 
@@ -58,10 +62,12 @@ final class RandomTagPatterns extends KernelGoals {
             StoredPattern.HEAP_OF_ANY_SCALE,
             StoredPattern.HEAP_OF_ANY_SCALE);
 
+    /** The size of the machine, and the operations that the run may use. */
     private final Preset preset;
+
     private final RandomNumbers random;
 
-    /** The number of heap objects in the layout that many pages of this run have in common. */
+    /** The number of objects in the {@link StoredPattern#COMMON_HEAP} of this run. */
     private final int objectsOfCommonPage;
 
     RandomTagPatterns(Preset preset, Predicate<Op> allowed, RandomNumbers random) {
@@ -72,9 +78,9 @@ final class RandomTagPatterns extends KernelGoals {
     }
 
     /**
-     * Stores tags in a random pattern. Most pages get the pattern of a heap of objects. About a quarter get the same
-     * heap, as the pages of one slab cache would. The others get a long range of one tag, a single tag, stripes, or
-     * tags in only a few fixed granules.
+     * Stores tags in a random pattern. Most pages get a heap pattern. About a quarter of all pages get exactly the same
+     * heap, as the pages of one slab cache would. Pages without a heap get a long range of one tag, a single tag,
+     * stripes, or tags in only a few fixed granules.
      */
     Goal storeTags(MmId mm, Va va) {
         int granules = preset.bounds().granules();
@@ -88,6 +94,7 @@ final class RandomTagPatterns extends KernelGoals {
             return tagFixedGranules(mm, va, highestTag);
         }
         Op single = new Stg(mm, va, firstLastOrRandomIndex(granules), tag);
+        // The last two arguments of TagHeap are the number of objects, and the highest tag that an object may get.
         Op preferred = switch (WEIGHTED_PATTERNS.get(random.nextInt(WEIGHTED_PATTERNS.size()))) {
             case ONE_GRANULE -> single;
             case WHOLE_PAGE -> new TagRange(mm, va, TagSpan.ALL, tag);
@@ -128,18 +135,18 @@ final class RandomTagPatterns extends KernelGoals {
      */
     private Goal tagFixedGranules(MmId mm, Va va, int highestTag) {
         int groups = preset.bounds().granules() / DIFFERING_GRANULES;
-        // Here objectsOfCommonPage serves only as a random number that is fixed for the run.
+        // The group must be random, but the same for the whole run. objectsOfCommonPage happens to be such a number.
         int group = objectsOfCommonPage % groups;
         int first = group * DIFFERING_GRANULES;
-        Goal page = Goal.REACHED;
+        Goal stores = Goal.REACHED;
         for (int granule = first; granule < first + DIFFERING_GRANULES; granule++) {
             int tag = random.pick(List.of(0, Math.min(1, highestTag), highestTag, random.nextInt(highestTag + 1)));
             // A new page has tag 0 everywhere, so that tag needs no store.
             if (tag != 0) {
-                page = page.then(goalOfOneStep(new Stg(mm, va, granule, tag)));
+                stores = stores.then(goalOfOneStep(new Stg(mm, va, granule, tag)));
             }
         }
-        return page;
+        return stores;
     }
 
     /** An index below {@code count}: the first, the last or a random one, with equal chance. */

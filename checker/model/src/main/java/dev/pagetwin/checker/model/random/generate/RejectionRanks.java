@@ -4,21 +4,22 @@ import dev.pagetwin.spec.id.Rejection;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Ranks the reasons for which the specification rejects a step, by how much it is worth to test that the implementation
- * rejects the step too. A step on a process that does not exist tests little. A step that must wait for another task's
- * lock tests much. The {@link Generator} and the jqwik tests prefer steps of a high rank.
+ * Ranks the reasons for which the specification rejects a step. The implementation must reject the same steps, and the
+ * rank says how valuable it is to test that. For example, a step of a process that does not exist has the lowest rank.
+ * A step that must wait for another task's lock has a high rank. The {@link Generator} and the jqwik tests prefer steps
+ * of a high rank.
  */
 public final class RejectionRanks {
-    /** The rank of a step whose object is missing or of the wrong kind. */
+    /** The rank of a step whose process, page, slot or other object is missing or of the wrong kind. */
     private static final int MISSING_OBJECT = 1;
 
     /** The rank of a step whose objects exist, but do not permit it. */
     public static final int FORBIDDEN = 2;
 
-    /** The rank of a step that has to wait for another task. */
+    /** The rank of a step that is blocked until other work is done, such as a writeback or the unmapping of a page. */
     public static final int CONTENDED = 3;
 
-    /** The rank of a step that needs a page's tags, a PTE or a swap slot while another task holds it. */
+    /** The highest rank: the step needs a page's tags, a PTE, a slot or a frame that another task has claimed. */
     private static final int CLAIMED = 4;
 
     private RejectionRanks() {}

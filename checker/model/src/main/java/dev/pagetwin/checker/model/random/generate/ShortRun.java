@@ -9,11 +9,13 @@ import dev.pagetwin.spec.op.access.Stg;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.op.large.Large;
 import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * A random run of some dozen steps on a small machine. It either takes random steps from boot, or varies an
- * <em>original</em>: the steps of an earlier run, or of the counterexample of a seeded (deliberately planted) bug.
+ * A random run of a few dozen steps on a small machine. It either takes random steps from boot, or varies an
+ * <em>original</em> list of steps. The original is an earlier run, or the counterexample of a bug that we planted on
+ * purpose.
  */
 public final class ShortRun {
     private static final int STEPS_AFTER_ORIGINAL = 24;
@@ -21,8 +23,13 @@ public final class ShortRun {
 
     private final LiveRun run;
     private final RandomNumbers random;
-    private final Generator.RandomRun draws;
+
+    /** Draws single random steps. */
+    private final Generator.RandomRun randomSteps;
+
+    /** Supplies <em>goals</em>: actions of several steps, such as "finish this system call". */
     private final RandomGoals goals;
+
     private final boolean testsRejections;
 
     /**
@@ -32,7 +39,7 @@ public final class ShortRun {
     public ShortRun(Generator generator, LiveRun run, long seed, boolean testsRejections) {
         this.run = run;
         this.random = RandomNumbers.of(seed);
-        this.draws = generator.randomRun(random.nextLong(), run::allows);
+        this.randomSteps = generator.randomRun(random.nextLong(), run::allows);
         this.goals = new RandomGoals(generator.preset(), run::allows, random);
         this.testsRejections = testsRejections;
         RandomRaces.enableIn(run, random);
@@ -40,7 +47,7 @@ public final class ShortRun {
 
     /** Takes random steps from boot. */
     public void takeStepsFromBoot() {
-        draws.takeSteps(run, draws.length(), testsRejections);
+        randomSteps.takeSteps(run, randomSteps.length(), testsRejections);
     }
 
     /**
@@ -55,30 +62,32 @@ public final class ShortRun {
     public void varyOriginal(List<Op> original) {
         int size = original.size();
         if (random.nextBoolean()) {
-            takeOriginalSteps(original.subList(0, size - random.nextInt(1 + size / 2)));
-            draws.takeSteps(run, STEPS_AFTER_ORIGINAL, testsRejections);
+            int omittedSteps = random.nextInt(1 + size / 2);
+            takeOriginalSteps(original.subList(0, size - omittedSteps));
+            randomSteps.takeSteps(run, STEPS_AFTER_ORIGINAL, testsRejections);
         } else {
             int cut = 1 + random.nextInt(size);
             takeOriginalSteps(original.subList(0, cut));
             insertSteps();
             takeOriginalSteps(original.subList(cut, size));
-            draws.takeSteps(run, STEPS_AFTER_ORIGINAL / 2, testsRejections);
+            randomSteps.takeSteps(run, STEPS_AFTER_ORIGINAL / 2, testsRejections);
         }
     }
 
-    /** Takes the steps of the cleanup. */
+    /** Ends the run with the steps that read all tags back and free all memory. */
     public void takeCleanupSteps() {
         new Cleanup(run, goals).append();
     }
 
     /**
-     * Takes a few random steps. Then finishes any call that these steps have begun, because a process that is in a call
-     * could not take the original's next steps.
+     * Takes a few random steps. Then finishes any system call or fault that these steps have begun, because a process
+     * in the middle of a call could not take the original's next steps.
      */
     private void insertSteps() {
         Machine before = run.machine();
-        draws.takeSteps(run, random.nextLogUniform(MOST_STEPS_INSERTED), testsRejections);
+        randomSteps.takeSteps(run, random.nextLogUniform(MOST_STEPS_INSERTED), testsRejections);
         for (MmId mm : before.mms().keys()) {
+            // A call that the original has begun is left for the original to finish.
             if (before.mm(mm).call() == null) {
                 run.takeStepsOf(goals.finishCall(mm));
             }
@@ -86,14 +95,17 @@ public final class ShortRun {
     }
 
     /**
-     * Takes the original's steps, and skips any that the specification rejects. A step with a race loses the race half
-     * of the time. After most faults and tag stores, random tags are stored too. The original may be a shrunk run with
-     * hardly any tags, in which a bug would have no tags to lose.
+     * Takes the original's steps, and skips any that the specification rejects.
+     *
+     * <p>The original may have been shrunk until it has hardly any tags, and a bug would then have no tags to lose. So
+     * this method stores random tags after most faults and after most tag stores ({@code Stg}).
      */
     private void takeOriginalSteps(List<Op> steps) {
         for (Op op : steps) {
+            // A Raced step includes a race with another CPU. Half of the time, take the step without the race.
             Op step = op instanceof Raced raced && random.nextBoolean() ? raced.alone() : op;
-            if (!run.takeIfEnabled(step) || random.oneIn(3)) {
+            boolean hasSucceeded = run.takeIfEnabled(step);
+            if (!hasSucceeded || random.oneIn(3)) {
                 continue;
             }
             if (op instanceof Stg stg) {
@@ -101,7 +113,9 @@ public final class ShortRun {
             } else if (op instanceof Fault fault) {
                 run.takeStepsOf(goals.store(fault.mm(), fault.va()));
             } else if (op instanceof Large.Fault fault) {
-                run.takeStepsOf(goals.store(fault.mm(), fault.va().plus(random.nextInt(1 << fault.order()))));
+                Va pageOfFolio = fault.va().plus(random.nextInt(1 << fault.order()));
+                run.takeStepsOf(goals.store(fault.mm(), pageOfFolio));
+                // Clear the dirty and access flags, so that the hardware can set them again in a race.
                 run.takeStepsOf(goals.perhapsMakePtesCleanAndOld(fault.mm(), fault.va()));
             }
         }

@@ -18,24 +18,30 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The drain phase of a {@link StressRun}: discards, reads or rewrites all or about half of the pages of every process.
- * That leaves holes in the tables of the implementation under test, which the next round fills again. A stress run
- * fills either swap or memory, and {@link #drainSwap} and {@link #drainMemory} handle the two cases.
+ * The drain phase of a {@link StressRun}, which is a long random test that fills and drains a machine in rounds. This
+ * phase discards, reads or rewrites all or about half of the pages of every process. That leaves holes in the tables of
+ * the implementation under test, which the next round fills again.
+ *
+ * <p>A stress run either swaps its pages out (it <em>fills swap</em>) or keeps them resident. {@link #drainSwap} and
+ * {@link #drainMemory} handle the two cases.
  *
  * <p>A <em>goal</em> is an action of several steps, such as "swap this folio out". {@link LiveRun#takeStepsOf} takes
- * those steps, and returns whether they all succeeded.
+ * those steps.
  */
 final class StressDrain {
-    /** A drain that rewrites memory migrates at most about this many pages of each process, and discards the rest. */
+    /** In mode {@code REWRITE}, about this many resident pages of each process are migrated at most. */
     private static final int MIGRATIONS_PER_DRAIN = 32;
 
-    /** What the drain phase of a round does to the pages. */
+    /**
+     * What the drain phase does to pages in swap. Resident pages are discarded in every mode, except that
+     * {@code REWRITE} migrates some.
+     */
     private enum Mode {
         /** The pages are zapped where they are. */
         DISCARD,
         /** The pages are read back, and then zapped. */
         READ,
-        /** The pages get other tags, and go to swap again or migrate. */
+        /** The pages get other tags, and go to swap again. */
         REWRITE,
         /** swapoff brings the pages back. */
         SWAPOFF
@@ -47,6 +53,8 @@ final class StressDrain {
     private final LiveRun run;
     private final RandomNumbers random;
     private final RandomGoals goals;
+
+    /** Makes whole system calls. At the end of the run, it also reads back and frees all memory. */
     private final Cleanup cleanup;
 
     StressDrain(
@@ -65,14 +73,14 @@ final class StressDrain {
         Mode mode = random.pick(List.of(Mode.values()));
         SwapDeviceId device = random.pick(bounds.deviceIds());
         boolean hasBegunSwapoff = mode == Mode.SWAPOFF && size.fillsSwap() && cleanup.makeCall(new Swapoff(device));
-        // The last round frees all resident memory piece by piece, because the final cleanup would free it in a single
-        // call. A run that fills swap does not need this, because the cleanup reads swap back page by page.
-        boolean emptiesMemory = !size.fillsSwap() && isLastRound;
+        // The final cleanup would free all resident memory in a single call. To test freeing it piece by piece, the
+        // last round does that first. (Swap needs no such help, because the cleanup reads it back page by page.)
+        boolean mustEmptyMemory = !size.fillsSwap() && isLastRound;
         // Discarding all of swap would leave no saved tags to read back and check.
-        boolean leavesPagesToRead = size.fillsSwap() && mode == Mode.DISCARD;
+        boolean mustLeaveSomePages = size.fillsSwap() && mode == Mode.DISCARD;
         // Swap is drained page by page, and memory by whole contpte blocks.
         int pagesPerUnit = size.fillsSwap() ? 1 : bounds.contPtes();
-        boolean drainsEverything = hasBegunSwapoff || emptiesMemory || (!leavesPagesToRead && random.oneIn(3));
+        boolean drainsEverything = hasBegunSwapoff || mustEmptyMemory || (!mustLeaveSomePages && random.oneIn(3));
         for (Va va : addressesToDrain(pagesPerUnit, drainsEverything)) {
             for (MmId mm : run.machine().mms().keys()) {
                 if (run.isOver()) {
@@ -121,8 +129,8 @@ final class StressDrain {
     }
 
     /**
-     * Drains {@code pages} resident pages from an address on: now and then by migrating, and otherwise by discarding
-     * them.
+     * Discards {@code pages} resident pages from an address on. In mode {@code REWRITE}, sometimes migrates the folio
+     * at that address instead.
      */
     private void drainMemory(Mode mode, MmId mm, Va va, int pages) {
         Pfn page = run.machine().mm(mm).page(va);
@@ -132,8 +140,7 @@ final class StressDrain {
             cleanup.finishCalls();
         } else if (hasAnyPte(mm, va, pages)) {
             if (pages > 1 && !random.oneIn(4)) {
-                // Sometimes make the PTEs clean and old first, so that the hardware's updates can race with the
-                // discard.
+                // Sometimes clear the dirty and access flags, so that the hardware can set them during the discard.
                 run.takeStepsOf(goals.perhapsMakePtesCleanAndOld(mm, va));
                 // Discard one page first, which breaks up its contpte block or folio.
                 cleanup.discard(mm, va.plus(random.nextInt(pages)), /* pages= */ 1);

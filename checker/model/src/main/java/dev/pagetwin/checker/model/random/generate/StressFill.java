@@ -17,23 +17,23 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The fill phase of a {@link StressRun}: writes tags to every page of the run's range. A run that fills swap swaps each
- * folio out as soon as it is written. In some rounds, the allocations fail with which the design (the implementation
- * under test) saves a folio's tags for swap.
+ * The fill phase of a {@link StressRun}, which is a long random test that fills and drains a machine in rounds. This
+ * phase writes tags to every page of one range of addresses.
+ *
+ * <p>A run that <em>fills swap</em> swaps each folio out as soon as it is written. The implementation must then
+ * allocate memory to save the folio's tags. In some rounds, this class makes those allocations fail.
  *
  * <p>A <em>goal</em> is an action of several steps, such as "swap this folio out". {@link LiveRun#takeStepsOf} takes
  * those steps, and returns whether they all succeeded.
  */
 final class StressFill {
     /**
-     * The most allocations that {@link Pressure#EACH_NTH} fails in turn for one folio. After each failure the design
-     * starts saving the folio's tags again, so the cost is quadratic.
+     * The most attempts that {@link Pressure#EACH_NTH} makes fail for one folio. Each attempt repeats the allocations
+     * of the attempt before, so the cost is quadratic.
      */
     private static final int MAX_FAILURES = 64;
 
-    /**
-     * The memory pressure while a round fills swap: which of the design's allocations for saved tags are made to fail.
-     */
+    /** Which of the implementation's allocations for saved tags are made to fail. */
     private enum Pressure {
         NONE,
         /** From some page on, every allocation fails. */
@@ -47,17 +47,22 @@ final class StressFill {
 
     private final StressSize size;
     private final Bounds bounds;
+
+    /** The addresses to fill, and the process that maps them, which is called the parent. */
     private final StressRange range;
+
     private final LiveRun run;
     private final RandomNumbers random;
     private final RandomGoals goals;
+
+    /** Makes whole system calls, and finishes calls that are in progress. */
     private final Cleanup cleanup;
 
     /** Differs from {@code NONE} only while {@link #fill} runs. */
     private Pressure pressure = Pressure.NONE;
 
     /** The number of swap-outs that still succeed before lasting pressure begins. */
-    private int savesBeforePressure;
+    private int swapOutsBeforePressure;
 
     StressFill(
             StressSize size, StressRange range, LiveRun run, RandomNumbers random, RandomGoals goals, Cleanup cleanup) {
@@ -78,7 +83,7 @@ final class StressFill {
         pressure = random.oneIn(3) ? Pressure.EACH_NTH : Pressure.NONE;
         if (round > 0 && random.oneIn(3)) {
             pressure = Pressure.LASTING;
-            savesBeforePressure = random.nextBoolean() ? 0 : random.nextInt(size.pages());
+            swapOutsBeforePressure = random.nextBoolean() ? 0 : random.nextInt(size.pages());
         }
         populate();
         pressure = Pressure.NONE;
@@ -105,8 +110,8 @@ final class StressFill {
     }
 
     /**
-     * Makes the contpte block (the aligned group of PTEs that may share a TLB entry) around an address mapped, writable
-     * and tagged again. Random steps may have unmapped or protected its pages.
+     * Makes all pages of the contpte block around an address mapped, writable and tagged again. The random steps of an
+     * earlier round may have unmapped or protected them.
      */
     private void repairVma(Va va) {
         Va first = Va.of(StressRange.alignDown(va.index(), bounds.contPtes()));
@@ -141,8 +146,8 @@ final class StressFill {
     }
 
     /**
-     * Swaps out every folio. If the design fails to save a folio's tags, the folio is discarded, since its frame is
-     * needed.
+     * Swaps out every folio. A folio stays in memory if the implementation fails to save its tags. Such a folio is
+     * discarded, because the next write needs its frames.
      */
     void swapOutAll() {
         for (Pfn page : run.machine().folios().keys()) {
@@ -156,8 +161,8 @@ final class StressFill {
     /** Swaps out one folio, with the allocation failures that the current {@link Pressure} calls for. */
     private void swapOut(Pfn page) {
         if (pressure == Pressure.LASTING) {
-            boolean hasPressureBegun = savesBeforePressure <= 0;
-            savesBeforePressure--;
+            boolean hasPressureBegun = swapOutsBeforePressure <= 0;
+            swapOutsBeforePressure--;
             if (hasPressureBegun) {
                 run.takeStepsOf(goals.swapOut(page, () -> Op.Alloc.FAILS));
                 return;
@@ -172,13 +177,13 @@ final class StressFill {
 
     /**
      * Tries to swap out a folio with the first allocation failing, then with the second, and so on. Stops when the
-     * swap-out succeeds, or when the design has not even reached the failing allocation.
+     * swap-out succeeds, or when it fails for another reason, before it gets to the chosen allocation.
      */
     private void failEachAllocationInTurn(Pfn page, boolean laterAllocationsFailToo) {
         for (int nth = 1; nth <= MAX_FAILURES; nth++) {
             Op.Alloc failing = new Op.Alloc(nth, laterAllocationsFailToo);
-            boolean reachedGoal = run.takeStepsOf(goals.swapOut(page, () -> failing));
-            if (reachedGoal || run.twin().implementation().allocationsOfLastStep() < nth) {
+            boolean isSwappedOut = run.takeStepsOf(goals.swapOut(page, () -> failing));
+            if (isSwappedOut || run.twin().implementation().allocationsOfLastStep() < nth) {
                 return;
             }
         }

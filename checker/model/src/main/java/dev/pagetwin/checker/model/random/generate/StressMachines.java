@@ -9,8 +9,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The parts from which {@link ExtremeStressSizes} and {@link PairwiseStressSizes} build the machines of stress runs,
- * which are long random runs on large machines.
+ * Helpers that build the machines for stress runs, which are long random runs on large machines.
+ * {@link ExtremeStressSizes} and {@link PairwiseStressSizes} use them.
+ *
+ * <p>Some machines have <em>dynamic tag storage</em>. There, the tags of a <em>region</em> of data frames are kept in
+ * <em>blocks</em> of other frames, and the kernel reserves a block only when a tagged page needs it.
  */
 final class StressMachines {
     /** The number of granules in a page of 4 KB. A granule is 16 bytes that share one tag. */
@@ -19,21 +22,21 @@ final class StressMachines {
     static final int GRANULES_16K = 1024;
     static final int GRANULES_64K = 4096;
 
-    /** Enough for machines that test page tables or tag storage, since that code never looks at the tags themselves. */
+    /** Enough granules to test the code for page tables or for reserving tag storage, which never reads the tags. */
     static final int FEW_GRANULES = 2;
 
-    /** Enough frames for a few races, since a stress run swaps each page out before it touches the next. */
+    /**
+     * Enough frames for a run that fills swap. It swaps each page out before it touches the next, so it needs only a
+     * few spare frames for races.
+     */
     static final int FEW_FRAMES = 6;
 
-    /**
-     * The frames at which a region of tagged memory may start. The values other than 0 are deliberately not aligned to
-     * the region's blocks.
-     */
+    /** The frames at which a region may start. The values other than 0 deliberately leave the region unaligned. */
     static final List<Integer> REGION_STARTS = List.of(0, 2, 16);
 
     /**
-     * A <em>path</em> is a group of operations, such as all steps of migration. These are the optional paths that the
-     * random steps of a stress run may use.
+     * The optional kernel paths that the random steps of a stress run may use. A <em>path</em> is a group of
+     * operations, such as all steps of migration.
      */
     private static final Set<String> PATHS = Set.of(
             "tag-range",
@@ -73,7 +76,12 @@ final class StressMachines {
                 profile);
     }
 
-    /** A size whose preset allows the operations that suit the machine. */
+    /**
+     * Describes a stress run on this machine, and allows it the operations that suit the machine.
+     *
+     * @param pages the number of pages that the run fills
+     * @param steps the number of steps that the run aims for
+     */
     static StressSize newSize(String name, Bounds bounds, int pages, int steps) {
         boolean hasContpte = bounds.cont() > 1;
         boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
@@ -87,8 +95,9 @@ final class StressMachines {
     }
 
     /**
-     * Gives the machine one region of dynamic tag storage, with as many data pages for each page of tags as real
-     * hardware has. The data pages begin at frame {@code start}, and the pages of tags follow them.
+     * Gives the machine one region of dynamic tag storage, with {@code blocks} blocks of {@code blockPages} frames
+     * each. As on real hardware, one frame holds the tags of 32 data frames. The data frames begin at frame
+     * {@code start}, and the frames for tags follow them.
      */
     static Bounds withTagStorage(Bounds bounds, int blocks, int blockPages, int start) {
         int tagPages = blocks * blockPages;

@@ -11,11 +11,14 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * The range of pages that a {@link StressRun} fills and drains, and the <em>parent</em>: the process that maps the
- * range and forks the other processes. The run may move the range, and may replace the parent.
+ * The range of pages that a {@link StressRun} (a long random test) fills and empties again and again. This class also
+ * tracks the <em>parent</em>: the process that maps the range and forks the other processes. The run may move the
+ * range, and may replace the parent.
  */
 final class StressRange {
     private final Bounds bounds;
+
+    /** The length of the range. */
     private final int pages;
 
     /** The first address of the range in the parent. */
@@ -57,13 +60,16 @@ final class StressRange {
         return mmap(Va.of(start), pages);
     }
 
-    /** The step that maps a part of the range with tags. On a machine with shmem, the range maps the file's end. */
+    /**
+     * The step that maps a part of the range with tags. If the machine has a shmem file, the whole range corresponds to
+     * the last pages of that file.
+     */
     Op mmap(Va va, int length) {
-        boolean hasShmem = bounds.offsets() != 0;
-        if (!hasShmem) {
+        int filePages = bounds.offsets();
+        if (filePages == 0) {
             return new Mmap(parent, va, length, Prot.RW, /* mte= */ true);
         }
-        int offsetOfRange = bounds.offsets() - pages;
+        int offsetOfRange = filePages - pages;
         Offset offset = Offset.of(offsetOfRange + va.index() - start);
         return new Shmem.Mmap(parent, va, length, offset, Prot.RW, /* mte= */ true);
     }

@@ -14,9 +14,9 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * A long random run on a machine of realistic size, which makes the tables of the implementation under test (the
- * <em>design</em>) grow, fragment and be reused. The {@link StressSize} gives the machine, and says whether the run
- * fills swap or memory. One process, the parent, maps a range of pages. Each round then has four phases:
+ * A long random run on a machine of realistic size, which makes the tables of the implementation under test grow,
+ * fragment and be reused. The {@link StressSize} gives the machine, and says whether the run fills swap or memory. One
+ * process, the parent, maps a range of pages. The run then goes through rounds of four phases:
  *
  * <ol>
  *   <li><em>Fill</em>: write tags to every page of the range. A run that fills swap swaps each page out at once, in
@@ -33,16 +33,19 @@ import dev.pagetwin.spec.state.Va;
 public final class StressRun {
     private static final int STEPS_PER_BURST = 20;
 
-    /** Limits the number of rounds, so that a run ends even if the user has ruled out most of its steps. */
+    /**
+     * A run has at most one round for this many planned steps. If the user forbids most operations, rounds take hardly
+     * any steps, and without this limit the run might never end.
+     */
     private static final int MIN_STEPS_PER_ROUND = 20;
 
-    /** The second round reuses the frames, slots and blocks of the first. */
+    /** A run needs a second round, to reuse the frames, slots and tag storage that the first has freed. */
     private static final int MIN_ROUNDS = 2;
 
     /** With dynamic tag storage, one round in so many frees all memory. */
     private static final int ROUNDS_PER_FULL_TEARDOWN = 4;
 
-    /** Allocations are spread over all frames or slots only if they would be at least this far apart. */
+    /** {@link #placement} spreads allocations out only if it can put them at least this far apart. */
     private static final int MIN_SPREADING_STRIDE = 8;
 
     private final StressSize size;
@@ -74,15 +77,15 @@ public final class StressRun {
     }
 
     /**
-     * Chooses where the run's pages are placed among {@code count} frames or swap slots. If there are far more of these
-     * than pages, successive allocations lie a power of two apart, so that low and high numbers are both used.
-     * Otherwise the pages lie next to each other.
+     * Creates an allocator that hands out {@code count} frames or swap slots to the run's {@code pages} pages. If there
+     * is plenty of room, it spreads the pages out, so that both low and high numbers are used. For example, 80 pages in
+     * 4096 slots lie 64 slots apart. Otherwise the pages lie next to each other.
      */
     private static Placement placement(int count, int pages, RandomNumbers random) {
         // About count / pages, rounded up to a power of two.
         int stride = Integer.highestOneBit(Math.max(1, 2 * count / pages - 1));
         if (stride >= MIN_SPREADING_STRIDE) {
-            return new Placement(count, random.nextInt(count), stride);
+            return new Placement(count, /* first= */ random.nextInt(count), stride);
         }
         int first = random.nextBoolean() ? 0 : random.nextInt(count);
         // A stride of 0 reuses a freed frame or slot at once, and a stride of 1 moves on to the next.
@@ -149,11 +152,11 @@ public final class StressRun {
     private void perhapsMoveRange() {
         int highestStart = bounds.vas() - size.pages();
         boolean isInLowerHalf = 2 * range.start() < highestStart;
-        int otherEnd = isInLowerHalf ? highestStart : 0;
+        int fartherEnd = isInLowerHalf ? highestStart : 0;
         if (random.nextBoolean()) {
-            Op move = new Mremap(range.parent(), Va.of(range.start()), size.pages(), size.pages(), Va.of(otherEnd));
+            Op move = new Mremap(range.parent(), Va.of(range.start()), size.pages(), size.pages(), Va.of(fartherEnd));
             if (cleanup.makeCall(move)) {
-                range.recordMoveTo(otherEnd);
+                range.recordMoveTo(fartherEnd);
             }
         }
     }
@@ -176,18 +179,18 @@ public final class StressRun {
     // ---- reusing tag storage
 
     /**
-     * Lets ordinary data use the blocks of tag storage that hold no tags. A drain seldom empties a block, since one
-     * tagged page of any process keeps the block in use. So some rounds free everything first.
+     * Lets ordinary data use the blocks of tag storage that hold no tags. The drain phase seldom leaves such a block,
+     * since a single tagged page of any process keeps a block in use. So some rounds free all memory first.
      */
     private void giveTagStorageToData(int round) {
         boolean hasDynamicTagStorage = run.machine().managed();
         if (hasDynamicTagStorage && round % ROUNDS_PER_FULL_TEARDOWN == 0) {
             freeEverything();
-            cleanup.reuseTagStorage(block -> true);
+            cleanup.reuseTagStorage(/* blocks= */ block -> true);
             // freeEverything() has also removed the parent's mapping, which the next round needs.
             cleanup.makeCall(range.mmapWholeRange());
         } else {
-            cleanup.reuseTagStorage(block -> random.oneIn(3));
+            cleanup.reuseTagStorage(/* blocks= */ block -> random.oneIn(3));
         }
     }
 
@@ -201,7 +204,8 @@ public final class StressRun {
                 cleanup.makeCall(new Exit(mm));
             }
         }
-        // tearDown() ends all processes but one. The parent must survive, so call it only if the parent is alone.
+        // tearDown() frees all memory, and ends all processes but one. If a child is still alive, it might end the
+        // parent.
         if (run.machine().mms().size() == 1) {
             cleanup.tearDown();
         }

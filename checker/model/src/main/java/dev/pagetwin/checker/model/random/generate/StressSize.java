@@ -9,13 +9,15 @@ import java.util.List;
 import java.util.function.ToIntFunction;
 
 /**
- * The size of one {@link StressRun}, which is a long random run on a large machine: its machine, how many pages it
- * fills, and how long it goes on. {@link #ofLap} lists the sizes for one <em>lap</em>, which is one pass of the search
- * through all kinds of stress machine.
+ * The size of one {@link StressRun}: its machine, how many pages it fills, and how long it goes on. A stress run is a
+ * long random run on a large machine. There are three kinds:
  *
- * <p>There are three kinds of stress machine. The first fills swap. The second fills <em>contpte blocks</em>, which are
- * groups of contiguous PTEs that share a TLB entry. The third fills <em>dynamic tag storage</em>, where a
- * <em>region</em> of data frames has its tags in <em>blocks</em> of other frames.
+ * <ul>
+ *   <li>A run that fills swap.
+ *   <li>A run that fills contpte blocks, which are groups of contiguous PTEs that share a TLB entry.
+ *   <li>A run that fills <em>dynamic tag storage</em>. There, the tags of a <em>region</em> of data frames are kept in
+ *       <em>blocks</em> of other frames, which the kernel reserves on demand.
+ * </ul>
  *
  * @param preset the machine, and the operations that random steps may use
  * @param pages the number of pages that the stress run fills
@@ -23,14 +25,14 @@ import java.util.function.ToIntFunction;
  *     taken this many steps
  */
 public record StressSize(Preset preset, int pages, int steps) {
-    /** The start of the name of each stress run's preset. */
+    /** The name of each stress run's preset begins with this. */
     public static final String PRESET_NAME_PREFIX = "stress-";
 
     /**
-     * The sizes of one lap, in random order. {@link ExtremeStressSizes} and {@link PairwiseStressSizes} supply them.
+     * The sizes for one <em>lap</em>, in random order. In each lap, a random search makes stress runs of all kinds.
      *
-     * @param lap the number of the lap, counted from 0. Each lap has other combinations, and every second lap doubles
-     *     some limits
+     * @param lap the number of the lap, counted from 0. It seeds the random choices, so each lap has other machines. In
+     *     odd laps, some of the extreme sizes are doubled
      */
     public static List<StressSize> ofLap(long lap) {
         RandomNumbers random = RandomNumbers.of(lap);
@@ -54,7 +56,10 @@ public record StressSize(Preset preset, int pages, int steps) {
         return lacksContpte && lacksDynamicTagStorage;
     }
 
-    /** Names, for the report, the largest counts among the sizes: of tagged pages, swap slots, granules and so on. */
+    /**
+     * A phrase for the report, such as "with 144 tagged pages, 4096 swap slots". Each number is the largest among the
+     * sizes.
+     */
     public static String describe(List<StressSize> sizes) {
         List<String> parts = new ArrayList<>();
         addLargest(parts, sizes, "tagged page", StressSize::pages);

@@ -56,7 +56,11 @@ import dev.pagetwin.spec.op.vma.Munlock;
 import dev.pagetwin.spec.op.vma.Munmap;
 import java.util.Map;
 
-/** How often the generator picks each operation, relative to the others. {@link Weights} adapts these to the run. */
+/**
+ * How often the random {@link Generator} picks each operation, relative to the others. An operation of weight 4 is
+ * picked twice as often as one of weight 2, if both are possible. {@link Weights} adjusts the weights for runs that
+ * look for races.
+ */
 final class WeightTable {
     /** The weight of every operation that is not listed below. */
     private static final int USUAL = 8;

@@ -20,15 +20,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class WeightedStepDraw {
     /**
-     * A drawn step that changes nothing is taken with a chance of one in this number. Loads are always enabled, and
-     * would fill half of a run.
+     * A drawn step that changes nothing is taken with a chance of one in this number. Otherwise loads, which change
+     * nothing and are nearly always enabled, would fill half of a run.
      */
     private static final int UNCHANGED_ONE_IN = 6;
 
     /**
-     * A race window is the time between two steps of a call or of kernel work, in which another task can interfere. A
-     * drawn step that ends a race window is taken with a chance of one in this number. A race needs up to six steps of
-     * the other task, and the window would otherwise seldom stay open for that long.
+     * A drawn step that closes a race window is taken with a chance of one in this number. A race window is the time
+     * between two steps of one task, in which another task can interfere. The other task may need six steps for that,
+     * so the window must stay open for a while.
      */
     private static final int CLOSES_ONE_IN = 8;
 
@@ -41,8 +41,12 @@ final class WeightedStepDraw {
     /** One in so many draws may choose a step with an injected failure, such as a failed allocation. */
     private final int failsOneIn;
 
+    /** Accepts the steps that the user allows in this run. */
     private final Predicate<Op> allowed;
+
+    /** Supplies the steps that finish the work in progress. */
     private final RandomGoals goals;
+
     private final RandomNumbers random;
 
     WeightedStepDraw(
@@ -61,23 +65,25 @@ final class WeightedStepDraw {
     }
 
     /**
-     * Gives each table its weight for one run. As in swarm testing, some operations are switched off at random.
+     * Gives each table its weight for one run. Some operations are switched off at random, so that the others occur
+     * more often (swarm testing).
      *
-     * @param favoursRaces whether the run should leave calls unfinished for long
+     * @param preset says which groups of operations the run may use
+     * @param favoursRaces whether the run should leave system calls and faults unfinished for long
      */
     static int[] drawWeights(Preset preset, List<OpTable> tables, boolean favoursRaces, RandomNumbers random) {
         int[] weights = new int[tables.size()];
         // A third of the runs switch off some single operations.
-        boolean dropsKinds = random.oneIn(3);
-        // A path is a group of operations, such as all steps of migration. If the preset enables every optional
-        // path, then the run switches off each of these paths with a chance of one half.
+        boolean dropsOperations = random.oneIn(3);
+        // A path is a group of operations, such as all steps of migration. If the preset allows every optional path,
+        // then the run switches off each of these paths with a chance of one half.
         Set<String> optionalPaths = Preset.MORE;
         boolean dropsPaths = preset.paths().equals(optionalPaths);
         // The coin is tossed once for each path, and this map remembers the result.
         Map<String, Boolean> droppedPaths = new HashMap<>();
         for (int i = 0; i < weights.length; i++) {
             OpKind kind = tables.get(i).kind();
-            if (dropsKinds && random.oneIn(8)) {
+            if (dropsOperations && random.oneIn(8)) {
                 // The weight stays 0, which switches the operation off.
                 continue;
             }
@@ -110,17 +116,17 @@ final class WeightedStepDraw {
         boolean mayFail = random.oneIn(failsOneIn);
         Op firstEnabled = null;
         while (total > 0) {
-            int kind = indexOfTicket(remainingWeights, random.nextInt(total));
+            int drawn = indexOfTicket(remainingWeights, random.nextInt(total));
             // This is a random enabled step of the operation, or null if none was found.
-            Op op = tables.get(kind).findEnabledStep(m, allowed, mayFail, random);
+            Op op = tables.get(drawn).findEnabledStep(m, allowed, mayFail, random);
             if (op != null && isWorthTaking(op, m)) {
                 return op;
             }
             if (firstEnabled == null) {
                 firstEnabled = op;
             }
-            total -= remainingWeights[kind];
-            remainingWeights[kind] = 0;
+            total -= remainingWeights[drawn];
+            remainingWeights[drawn] = 0;
         }
         // No step was worth taking. Finish some work in progress, or else take the first enabled step after all.
         Op finishing = goals.finishAllWork().next(m);
@@ -128,8 +134,8 @@ final class WeightedStepDraw {
     }
 
     /**
-     * Treats each weight as that many consecutive lottery tickets, and returns the index that holds the given
-     * ticket.
+     * Treats each weight as that many consecutive lottery tickets, and returns the index that holds the given ticket.
+     * With the weights 2, 0 and 3, index 0 holds tickets 0 and 1, and index 2 holds tickets 2 to 4.
      */
     private static int indexOfTicket(int[] ticketCounts, int ticket) {
         int index = 0;

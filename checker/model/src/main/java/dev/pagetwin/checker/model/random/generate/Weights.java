@@ -10,32 +10,40 @@ import dev.pagetwin.spec.op.vma.Mprotect;
 import dev.pagetwin.spec.state.Call.Protecting;
 
 /**
- * Rules for how often the {@link Generator} draws each kind of operation. The base weights are in {@link WeightTable}.
- * Destructive steps (exit, swapoff) are rare, and steps that finish work in progress are common, so that pages complete
- * the round trips that expose bugs.
+ * Rules for how often the random {@link Generator} draws each operation. The default weights are in
+ * {@link WeightTable}. There, destructive steps (exit, swapoff) are rare, and steps that finish work in progress are
+ * common. So pages often get all the way to swap and back, which is where bugs show.
+ *
+ * <p>This class also recognises two kinds of step that the generator takes only now and then: steps that close a race
+ * window, and steps that inject a failure.
  */
 public final class Weights {
-    /** Weight multiplier, in runs that favour races, for operations that do not finish a call. */
+    /** See {@link #weightFavouringRaces}. */
     private static final int RACE_FACTOR = 4;
 
     private Weights() {}
 
-    /** Whether the operation finishes a multi-step call. Such steps are rare in runs that favour races. */
+    /** Whether the operation can be the last step of a system call or page fault. */
     static boolean finishesCall(OpKind kind) {
         return kind.ends() == Ends.CALL;
     }
 
-    /** The weight in a run that favours races by leaving calls unfinished. */
+    /**
+     * The weight in a run that looks for races. Such a run leaves calls unfinished for long, so that other steps can
+     * come in between. It therefore makes the operations that finish a call rare, and all others more common.
+     */
     public static int weightFavouringRaces(OpKind kind) {
         return finishesCall(kind) ? 1 : RACE_FACTOR * defaultWeight(kind);
     }
 
     /**
-     * Whether an enabled step ends one of two short race windows:
+     * Whether a step, which must be possible in state {@code m}, closes one of two short race windows:
      *
      * <ul>
-     *   <li>a migration has allocated its destination, but has not yet copied to it;
-     *   <li>mprotect has seen that a page is untagged, but has not yet initialised the page's tags.
+     *   <li>A migration has allocated its destination, but has not yet copied to it. Unmapping the folio or undoing the
+     *       migration closes this window.
+     *   <li>mprotect has seen that a page is untagged, but has not yet initialised the page's tags. Clearing the tags
+     *       or changing the PTE closes this window.
      * </ul>
      */
     static boolean closesRaceWindow(Op op, Machine m) {
@@ -53,7 +61,7 @@ public final class Weights {
                 && m.call(change.mm(), Protecting.class).sawUntagged();
     }
 
-    /** Whether an argument makes the operation fail: no free page or slot, a failed allocation, a busy folio. */
+    /** Whether the step has an argument that makes it fail: see {@link #canInjectFailure}. */
     public static boolean injectsFailure(Op op) {
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             if (!canInjectFailure(arg)) {
@@ -70,6 +78,15 @@ public final class Weights {
         return false;
     }
 
+    /**
+     * Whether some value of this argument makes a step fail. There are three such arguments:
+     *
+     * <ul>
+     *   <li>A page or slot that may be null. Null means that none is free.
+     *   <li>An {@code Op.Alloc}, which says which of the step's memory allocations fail.
+     *   <li>The boolean {@code busy}. True means that another task holds a reference to the folio.
+     * </ul>
+     */
     static boolean canInjectFailure(OpKind.Arg arg) {
         return arg.nullable() || arg.type() == Op.Alloc.class || arg.name().equals("busy");
     }

@@ -24,17 +24,19 @@ import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
 
 /**
- * A test script that alternates bulk calls (whole system calls on a range of pages) with random single steps. So the
- * bulk calls meet shmem, pins, large folios, locked pages and calls in progress. {@link SuitePart} runs it on the
- * machines defined here.
+ * A test script that alternates bulk calls (whole system calls on a range of pages) with random single steps. The
+ * single steps create states that the bulk calls must cope with: shmem, pins, large folios, locked pages and calls in
+ * progress. {@link SuitePart} runs the script on the machines defined here.
  */
 final class BulkMix {
     private static final int ROUNDS = 12;
+
+    // The size of the machine: address spaces, virtual pages in each, page frames, swap slots, pages of the shmem file.
     private static final int MMS = 2;
     private static final int VAS = 8;
     private static final int FRAMES = 12;
     private static final int SLOTS = 8;
-    private static final int OFFSETS = 4;
+    private static final int FILE_PAGES = 4;
 
     private static final int ROUNDS_PER_SNAPSHOT = 3;
 
@@ -51,15 +53,17 @@ final class BulkMix {
                         /* tags= */ 16,
                         /* data= */ 16,
                         RandomBulkCalls.randomSwapProfile(random))
-                .withOffsets(OFFSETS)
+                .withOffsets(FILE_PAGES)
                 .withOrder(random.nextInt(3))
                 .withDevices(1 + random.nextInt(2));
     }
 
+    /** The small machine, with contpte blocks of two or four PTEs. */
     static Bounds withContpte(RandomNumbers random) {
         return machine(random).withOrder(2).withCont(random.pick(List.of(2, 4)));
     }
 
+    /** The small machine, with extra frames that hold tags and are reserved on demand. Each serves four data frames. */
     static Bounds withTagStorage(RandomNumbers random) {
         int tagPages = FRAMES / 4;
         Region region = new Region(
@@ -70,29 +74,31 @@ final class BulkMix {
                 .withRegions(List.of(region));
     }
 
+    /** Fills the address space with private memory and shmem. Each round then takes single steps and bulk calls. */
     static void run(LiveRun run, RandomNumbers random) {
-        // On a large machine the steps use only the first few addresses, frames and slots, or they would never touch
-        // the same page.
+        // The caller may supply a large machine. The script then uses only its first few addresses, frames and slots,
+        // because steps from the whole machine would never touch the same page.
         Bounds whole = run.machine().bounds();
         Bounds bounds =
                 ModelSize.isLarge(whole) ? whole.withSizes(MMS, VAS, SLOTS).withPages(FRAMES) : whole;
-        RandomBulkCalls draws = new RandomBulkCalls(bounds, RandomBulkCalls.ArgumentPool.anywhere(bounds), random);
-        Generator.RandomRun steps =
+        RandomBulkCalls bulkCalls = new RandomBulkCalls(bounds, RandomBulkCalls.ArgumentPool.anywhere(bounds), random);
+        Generator.RandomRun singleSteps =
                 new Generator(SuiteRuns.presetWithAllOperations("bulk-mix", bounds)).randomRun(random.nextLong());
         Cleanup cleanup = Cleanup.of(run);
         leaveStaleTags(run, bounds, random);
-        int privatePages = bounds.vas() - random.nextInt(OFFSETS + 1);
+        int privatePages = bounds.vas() - random.nextInt(FILE_PAGES + 1);
         fillWithPrivateMemory(run, bounds, privatePages, random);
         fillWithShmem(run, Va.of(privatePages), VAS - privatePages, random);
+        // With the strictest comparison, also test that the implementation rejects what the specification rejects.
+        boolean testsRejections = run.twin().comparison() == Compare.STATE;
         for (int round = 0; round < ROUNDS; round++) {
-            steps.takeSteps(
-                    run, random.nextInt(6), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
+            singleSteps.takeSteps(run, random.nextInt(6), testsRejections);
             if (random.nextBoolean()) {
                 cleanup.finishCalls();
             }
-            run.take(draws.drawCall(run.machine()));
-            // A Snapshot step saves and restores the implementation's state.
-            run.take(round % ROUNDS_PER_SNAPSHOT == 0 ? new Bulk.Snapshot() : draws.drawCall(run.machine()));
+            run.take(bulkCalls.drawCall(run.machine()));
+            // Make a second call, or test with a Snapshot step that the implementation can save and restore its state.
+            run.take(round % ROUNDS_PER_SNAPSHOT == 0 ? new Bulk.Snapshot() : bulkCalls.drawCall(run.machine()));
         }
     }
 
@@ -101,7 +107,9 @@ final class BulkMix {
         MmId mm = MmId.of(0);
         run.take(new Mmap(mm, Va.of(0), VAS, Prot.RW, /* mte= */ true));
         run.take(new Bulk.Populate(mm, Va.of(0), VAS, Pfn.of(0), /* data= */ 2));
-        run.take(new Bulk.SetTags(mm, Va.of(0), VAS, random.pick(List.of(1, bounds.granules())), /* tag= */ 15));
+        // SetTags divides each page into objects, and gives each object a tag.
+        int objectsPerPage = random.pick(List.of(1, bounds.granules()));
+        run.take(new Bulk.SetTags(mm, Va.of(0), VAS, objectsPerPage, /* tag= */ 15));
         run.take(new Bulk.Munmap(mm, Va.of(0), VAS));
     }
 
@@ -110,11 +118,12 @@ final class BulkMix {
         MmId mm = MmId.of(0);
         run.take(new Mmap(mm, Va.of(0), mapped, Prot.RW, /* mte= */ random.nextBoolean()));
         if (bounds.order() > 0 && random.nextBoolean()) {
-            // The first folio is always mapped. Each further folio that fits follows with a chance of one half, and
-            // tests another word or bit of the implementation's tables.
-            int pages = 1 << bounds.order();
-            for (int va = 0; va + pages <= mapped && (va == 0 || random.nextBoolean()); va += pages) {
-                Pfn page = Pfn.of((va + pages) % FRAMES);
+            // The first folio is always mapped. Each further folio that fits follows with a chance of one half. Further
+            // folios test other positions in the implementation's tables.
+            int folioPages = 1 << bounds.order();
+            for (int va = 0; va + folioPages <= mapped && (va == 0 || random.nextBoolean()); va += folioPages) {
+                Pfn page = Pfn.of((va + folioPages) % FRAMES);
+                // Map the folio with one PMD, or with PTEs.
                 run.take(
                         random.nextBoolean()
                                 ? new Pmd.Fault(mm, Va.of(va), page)
@@ -129,10 +138,11 @@ final class BulkMix {
     /** Maps the shmem file from a random offset. Each page stays a hole, gets a tag, or goes to swap with a tag. */
     private static void fillWithShmem(LiveRun run, Va start, int pages, RandomNumbers random) {
         MmId mm = MmId.of(0);
-        Offset first = Offset.of(random.nextInt(OFFSETS - pages + 1));
+        Offset first = Offset.of(random.nextInt(FILE_PAGES - pages + 1));
         if (pages == 0 || !run.takeIfEnabled(new Shmem.Mmap(mm, start, pages, first, Prot.RW, /* mte= */ true))) {
             return;
         }
+        // A goal supplies the steps of a whole action: here, the faults for a write, or a swap-out.
         KernelGoals goals = new KernelGoals(run.machine().bounds(), run::allows);
         for (int i = 0; i < pages; i++) {
             Va va = start.plus(i);

@@ -18,10 +18,10 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * A test script that checks that bulk calls on plain memory use the implementation's fast loops. A bulk call is a whole
- * system call on a range of pages. If its fast loop does not apply, it falls back to single steps with the same result,
- * so the other tests could pass without ever entering a loop. This script therefore counts the PTEs that each loop has
- * handled.
+ * A test script that checks that the implementation really uses its fast loops. A <em>bulk call</em> is a whole system
+ * call on a range of pages. The implementation runs it in a fast loop where it can, and otherwise falls back to a slow
+ * path with the same result. So the other tests could pass without ever entering a loop. This script makes bulk calls
+ * on ordinary private pages, and counts the PTEs that each loop has handled.
  */
 final class FastLoopCheck {
     private static final MmId MM = MmId.of(0);
@@ -34,6 +34,10 @@ final class FastLoopCheck {
         this.run = run;
     }
 
+    /**
+     * A machine on which the fast loops apply. As on arm64, it saves tags at writeback, and does not clear ("scrub")
+     * the tags of every new page.
+     */
     static Bounds machine(RandomNumbers random) {
         Profile profile = RandomBulkCalls.randomSwapProfile(random)
                 .withTagHandling(Profile.SaveAt.WRITEBACK, /* scrubs= */ false);
@@ -48,12 +52,17 @@ final class FastLoopCheck {
                 profile);
     }
 
-    /** @throws Unsupported if a loop leaves PTEs to the slow path */
+    /**
+     * Runs the script.
+     *
+     * @throws Unsupported if a loop leaves PTEs to the slow path
+     */
     static void run(LiveRun run, RandomNumbers random) {
         new FastLoopCheck(run).takeCalls(random);
     }
 
     private void takeCalls(RandomNumbers random) {
+        // The range has 4 to MOST_PAGES pages. mremap moves it between the addresses low and high.
         int pages = 4 + random.nextInt(MOST_PAGES - 3);
         Va low = Va.of(random.nextInt(MOST_PAGES / 2));
         Va high = low.plus(MOST_PAGES + random.nextInt(MOST_PAGES / 2));
@@ -62,9 +71,12 @@ final class FastLoopCheck {
         run.take(new Mmap(MM, low, pages, Prot.RW, mte));
         // The first page takes the slow path, which checks that the VMA allows the fault.
         callAndExpectFastLoop(new Bulk.Populate(MM, low, pages, frame, /* data= */ 1), FastLoop.POPULATE, pages - 1);
+        // Taking access away needs only the PTEs. Giving it back uses a second loop, which also reads each page's
+        // flags.
         callAndExpectFastLoop(new Bulk.Mprotect(MM, low, pages, Prot.NONE, mte), FastLoop.PROTECT, pages);
         callAndExpectFastLoop(new Bulk.Mprotect(MM, low, pages, Prot.RW, mte), FastLoop.PROTECT_BY_PAGE, pages);
         callAndExpectFastLoop(new Bulk.Mremap(MM, low, pages, pages, high), FastLoop.MOVE, pages);
+        // The fast loops for swap handle only untagged pages.
         if (!mte) {
             SlotId slot = SlotId.of(random.nextInt(MOST_PAGES));
             callAndExpectFastLoop(new Bulk.SwapOut(MM, high, pages, slot), FastLoop.SWAP_OUT, pages);
@@ -73,15 +85,18 @@ final class FastLoopCheck {
             callAndExpectFastLoop(new Bulk.SwapOut(MM, low, pages, slot), FastLoop.SWAP_OUT, pages);
             callAndExpectFastLoop(new Bulk.Swapoff(SwapDeviceId.FIRST, frame), FastLoop.SWAP_IN, pages);
         }
+        // The range is now at high, unless the calls for swap have moved it back.
         Va start = mte ? high : low;
         callAndExpectFastLoop(new Bulk.Fork(MM, CHILD), FastLoop.FORK, pages);
         callAndExpectFastLoop(new Bulk.Exit(CHILD), FastLoop.ZAP, pages);
-        // A move zaps its destination and the tail that it cuts off.
+        // Shrink two pages to one, and move that page onto a third, all within the first three pages of the range.
+        // mremap zaps two PTEs for that: the page that it cuts off, and the old page at the destination.
         boolean movesUp = random.nextBoolean();
         Va source = movesUp ? start : start.plus(1);
         Va destination = movesUp ? start.plus(2) : start;
         callAndExpectFastLoop(
                 new Bulk.Mremap(MM, source, /* len= */ 2, /* size= */ 1, destination), FastLoop.ZAP, /* ptes= */ 2);
+        // Unmap the rest of the range.
         callAndExpectFastLoop(new Bulk.Munmap(MM, start.plus(3), pages - 3), FastLoop.ZAP, pages - 3);
     }
 

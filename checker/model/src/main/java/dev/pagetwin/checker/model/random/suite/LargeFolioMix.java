@@ -32,8 +32,8 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * A test script for system calls whose ranges begin and end anywhere in a row of large folios. Ordinary random runs
- * seldom test that: their machines have room for one or two folios, and their steps soon split these folios.
+ * A test script for system calls on ranges that begin and end anywhere within adjacent large folios. Ordinary random
+ * runs seldom test that: their machines have room for one or two folios, and their steps soon split these folios.
  *
  * <p>Each round maps three new folios at a random address, perhaps forks, puts each folio into a random state, makes up
  * to three calls, and frees everything.
@@ -41,9 +41,12 @@ import java.util.List;
 final class LargeFolioMix {
     private static final int ROUNDS = 4;
     private static final int FOLIOS = 3;
+
+    /** The number of pages in an address space. */
     private static final int VAS = 24;
-    private static final MmId PARENT = MmId.of(0);
-    private static final MmId CHILD = MmId.of(1);
+
+    private static final MmId FIRST_MM = MmId.of(0);
+    private static final MmId SECOND_MM = MmId.of(1);
 
     /** What happens to a folio before the calls of a round. */
     private enum Preparation {
@@ -84,7 +87,10 @@ final class LargeFolioMix {
     private final LiveRun run;
     private final RandomNumbers random;
     private final Cleanup cleanup;
+
+    /** Supplies the steps of whole actions, such as a swap-out or the rest of a system call. */
     private final KernelGoals goals;
+
     private final Generator.RandomRun randomSteps;
     private final int order;
     private final int folioPages;
@@ -104,6 +110,7 @@ final class LargeFolioMix {
         this.folioPages = 1 << order;
     }
 
+    /** Draws a machine with folios of two or four pages. One machine in four has contpte blocks of two PTEs. */
     static Bounds machine(RandomNumbers random) {
         int order = 1 + random.nextInt(2);
         int folioPages = 1 << order;
@@ -128,22 +135,26 @@ final class LargeFolioMix {
     }
 
     private void playRound() {
+        // The previous round has left a single process, which may be either of the two.
         MmId owner = run.machine().mms().keys().get(0);
         int possibleStarts = VAS / folioPages - FOLIOS + 1;
         start = Va.of(random.nextInt(possibleStarts) * folioPages);
         fill(owner);
         if (random.nextBoolean()) {
-            cleanup.makeCall(new Fork(owner, owner.equals(PARENT) ? CHILD : PARENT));
+            MmId child = owner.equals(FIRST_MM) ? SECOND_MM : FIRST_MM;
+            cleanup.makeCall(new Fork(owner, child));
         }
         for (int folio = 0; folio < FOLIOS; folio++) {
             randomiseState(anyProcess(), start.plus(folio * folioPages));
         }
         for (int calls = 1 + random.nextInt(3); calls > 0; calls--) {
+            // Begin a call, let a few random steps race with it, and then finish it.
             MmId mm = anyProcess();
             run.take(rangeCall(mm));
             takeRandomSteps();
             run.takeStepsOf(goals.finishCall(mm));
         }
+        // Read all tags back, and free everything.
         cleanup.append();
     }
 
@@ -158,7 +169,7 @@ final class LargeFolioMix {
         }
     }
 
-    /** Perhaps pins a folio, begins to migrate it, or takes it through swap. */
+    /** Perhaps pins the folio at address {@code first}, begins to migrate it, or swaps it out and in again. */
     private void randomiseState(MmId mm, Va first) {
         Pfn page = run.machine().alive(mm) ? run.machine().mm(mm).page(first) : null;
         Va va = first.plus(random.nextInt(folioPages));
@@ -185,8 +196,8 @@ final class LargeFolioMix {
     }
 
     /**
-     * Swaps the whole folio in through a fault on one of its pages. Random steps between the read and the mapping may
-     * change its swap entries.
+     * Swaps the whole folio in through a fault on one of its pages. The fault first reads the folio into the frames
+     * from {@code page} on, and then maps it. Random steps in between may change the folio's swap entries.
      */
     private void swapIn(MmId mm, Va va, Pfn page) {
         if (run.takeIfEnabled(new SwapIn.Lookup(mm, va))) {
@@ -203,11 +214,12 @@ final class LargeFolioMix {
         return random.nextBoolean() ? pages : pages - pages % folioPages;
     }
 
-    /** Draws a call on a random range within this round's folios. */
+    /** Draws the first step of a system call on a random range within this round's folios. */
     private Op rangeCall(MmId mm) {
         int pages = FOLIOS * folioPages;
         int from = randomPageCount(pages);
-        int len = Math.min(pages - from, random.nextBoolean() ? 1 + random.nextInt(pages) : folioPages);
+        int wantedLen = random.nextBoolean() ? 1 + random.nextInt(pages) : folioPages;
+        int len = Math.min(pages - from, wantedLen);
         Va va = start.plus(from);
         return switch (random.pick(WEIGHTED_CALLS)) {
             case MPROTECT ->
@@ -218,15 +230,18 @@ final class LargeFolioMix {
             case DONTFORK -> new MadviseFork(mm, va, len, ForkAdvice.DONTFORK);
             case MREMAP -> {
                 int distance = randomPageCount(VAS);
-                int size = random.nextBoolean() ? len : 1 + random.nextInt(len + 1);
-                yield new Mremap(mm, va, len, size, Va.of((va.index() + distance) % VAS));
+                // Half of the time the range keeps its length. Otherwise it may shrink, or grow by one page.
+                int newLen = random.nextBoolean() ? len : 1 + random.nextInt(len + 1);
+                yield new Mremap(mm, va, len, newLen, Va.of((va.index() + distance) % VAS));
             }
         };
     }
 
+    /** Takes up to two random single steps. */
     private void takeRandomSteps() {
-        randomSteps.takeSteps(
-                run, random.nextInt(3), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
+        // With the strictest comparison, also test that the implementation rejects what the specification rejects.
+        boolean testsRejections = run.twin().comparison() == Compare.STATE;
+        randomSteps.takeSteps(run, random.nextInt(3), testsRejections);
     }
 
     private MmId anyProcess() {
