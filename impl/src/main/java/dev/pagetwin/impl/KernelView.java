@@ -16,20 +16,23 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.function.Consumer;
 
 /**
- * A live, read-only view of a kernel's raw counters and flags. It works even if they are inconsistent. Indices must lie
- * within the {@link Geometry}. A getter for a PTE, call or folio is valid only if that thing exists and is of the right
- * kind. For example, {@link #pteSlot} requires a swap entry.
+ * A live, read-only view of the implementation's kernel state. The checker reads the state through this class, to
+ * compare it with the specification's. The getters return raw counters and flags, so they work even if a bug has made
+ * the state inconsistent.
  *
- * <p>The checker reads the implementation's state through this class, to compare it with the specification's.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. Every index must lie within
+ * the machine's sizes, its {@link Geometry}. A getter for a PTE or folio is valid only if that PTE or folio exists and
+ * is of the right kind. For example, {@link #pteSlot} requires a swap entry.
  *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. The machine has at most one
- * file, a shmem file. A page has one memory tag for each <em>granule</em>. Two arm64 features need a word:
+ * <p>The machine has at most one file, a shmem file. A page has one memory tag for each <em>granule</em> (16 bytes).
+ * Some getters are about these two arm64 features:
  *
  * <ul>
- *   <li>The PTEs of a <em>contpte block</em> share one TLB entry, and hardware may set the young or dirty bit in any of
- *       them.
+ *   <li>A <em>contpte block</em> is a group of PTEs that share one TLB entry. Hardware may set the young or dirty bit
+ *       in any PTE of the block.
  *   <li>With <em>dynamic tag storage</em>, the tags of a page lie in a <em>tag storage block</em>, a group of frames
- *       that can also hold data. The block must be <em>reserved</em> for the page first.
+ *       that can hold either tags or data. The kernel must <em>reserve</em> the block before it stores tags there. If
+ *       a page has tags but no reserved block yet, the page is <em>parked</em>: its tags wait in a table keyed by PFN.
  * </ul>
  */
 public final class KernelView {
@@ -130,14 +133,14 @@ public final class KernelView {
         return k.mms.pinWrite(mm, va);
     }
 
-    /** Whether the process has neither unmapped nor moved the page since pinning it. */
+    /** Whether the pinned page is still in place: the process has neither unmapped nor moved it since the pin. */
     public boolean pinPlaced(int mm, @VpnNo int va) {
         return k.mms.pinPlaced(mm, va);
     }
 
-    // ---- the call in progress
+    // ---- system calls and faults in progress
 
-    /** The calls in progress. The caller must only read them. */
+    /** The system calls and page faults that have begun but not ended. The caller must not change them. */
     public Calls calls() {
         return k.calls;
     }
@@ -181,7 +184,7 @@ public final class KernelView {
         return k.frames.migrationTo(pfn);
     }
 
-    /** Whether the migration destination has replaced the folio. */
+    /** Whether migration has already replaced this folio with its destination. */
     public boolean moved(@PfnNo int pfn) {
         return k.frames.moved(pfn);
     }
@@ -224,17 +227,14 @@ public final class KernelView {
         return k.frames.data(pfn);
     }
 
-    /**
-     * The state of the page's tag flags. A <em>parked</em> page counts as tagged. That is a page which has no tag
-     * storage yet, so that its tags are saved in a table by PFN.
-     */
+    /** The state of the page's tag flags. A parked page counts as tagged. */
     public TagState tagState(@PfnNo int pfn) {
         return k.storage.isParked(pfn) ? TagState.TAGGED : k.frames.tagState(pfn);
     }
 
     /**
-     * Reads a page's tags from tag memory, or from the table by PFN if the page is parked. Ignores
-     * {@code PG_mte_tagged}.
+     * Reads a page's tags, whether or not {@code PG_mte_tagged} is set. They come from tag memory or, for a parked
+     * page, from the table keyed by PFN.
      *
      * @param packed scratch buffer of {@link Geometry#tagBytes} bytes
      * @param tagsOut receives one tag per granule
@@ -244,7 +244,7 @@ public final class KernelView {
         NibbleTags.unpack(packed, tagsOut);
     }
 
-    /** The tags that a load from the page would see, two to a byte. */
+    /** Like {@link #tags}, but leaves the tags in {@code packed}, two to a byte. */
     public void packedTags(@PfnNo int pfn, byte[] packed) {
         k.tagAccess.readTags(pfn, packed);
     }

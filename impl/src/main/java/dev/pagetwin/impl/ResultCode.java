@@ -5,8 +5,15 @@ import dev.pagetwin.spec.id.Rejection;
 import java.util.Locale;
 
 /**
- * The result of a step, packed in a {@code long} to avoid allocation. The high 32 bits give the kind: OK, a value,
- * rejected or failed. The low 32 bits hold the value, or the ordinal of the {@link Rejection} or {@link Errno}.
+ * The result of one step of the implementation, packed in a {@code long} to avoid allocation. The high 32 bits give the
+ * kind of result, and the low 32 bits its payload:
+ *
+ * <ul>
+ *   <li>{@link #OK}: success, with no payload.
+ *   <li>Value: success, and the payload is the int that the step returns.
+ *   <li>Rejected: the step was not possible in this state. The payload is the ordinal of a {@link Rejection}.
+ *   <li>Failed: the step ran and returned an error. The payload is the ordinal of an {@link Errno}.
+ * </ul>
  */
 public final class ResultCode {
     /** Success without a value. */
@@ -21,17 +28,17 @@ public final class ResultCode {
 
     private ResultCode() {}
 
-    /** Success with a value. */
+    /** Packs a success that returns {@code value}. The overload {@link #value(long)} unpacks it. */
     public static long value(int value) {
         return pack(VALUE, value);
     }
 
-    /** A precondition does not hold; the state is unchanged. */
+    /** Packs a rejection: a precondition of the step does not hold, and the state is unchanged. */
     public static long rejected(Rejection reason) {
         return pack(REJECTED, reason.ordinal());
     }
 
-    /** Failure with an errno. The operation documents any side effects. */
+    /** Packs a failure with an errno. A failed step may have side effects, which its own documentation lists. */
     public static long failed(Errno errno) {
         return pack(FAILED, errno.ordinal());
     }
@@ -41,7 +48,7 @@ public final class ResultCode {
     }
 
     /**
-     * The returned value.
+     * Unpacks the value that the step returned.
      *
      * @throws IllegalArgumentException unless {@link #isValue}
      */

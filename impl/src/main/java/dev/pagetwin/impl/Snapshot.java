@@ -4,15 +4,18 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The exact state of a kernel and its arch hooks, including stale tag memory and all saved tags. Immutable; equal
- * states give equal snapshots.
+ * A copy of the whole state of the modelled kernel, from which the kernel can be restored. It includes stale tag
+ * memory, and the state of the architecture's hooks, such as the tags of swapped-out pages. Immutable; equal states
+ * give equal snapshots.
  *
  * <p>A snapshot is an array of longs, called <em>words</em>. Each part of the kernel writes its values to a
  * {@link Writer}, and later reads them from a {@link Reader} in the same order. A long takes a word of its own. Bytes,
- * and ints that fit in a byte, are packed eight to a word.
+ * and ints that fit in a byte, are packed eight to a word. Such a <em>byte word</em> keeps filling up even after longs
+ * were appended behind it. For example, writing the byte 1, the long 500 and the byte 2 gives two words: 0x0201 and
+ * 500.
  */
 public final class Snapshot {
-    /** Marks an int that does not fit in a byte. The int follows as a word. */
+    /** A byte that stands in for an int outside -127 to 127. The int itself is appended as a word of its own. */
     private static final byte WIDE_INT = Byte.MIN_VALUE;
 
     private final long[] words;
@@ -26,12 +29,12 @@ public final class Snapshot {
         return words.length;
     }
 
-    /** Serialises the state losslessly. */
+    /** Copies the snapshot's words to the array {@code into}, starting at its index {@code from}. */
     public void pack(long[] into, int from) {
         System.arraycopy(words, 0, into, from, words.length);
     }
 
-    /** Deserialises the output of {@link #pack}. */
+    /** Rebuilds a snapshot from the {@code length} words that {@link #pack} wrote at the index {@code from}. */
     public static Snapshot unpacked(long[] words, int from, int length) {
         return new Snapshot(Arrays.copyOfRange(words, from, from + length));
     }
@@ -47,9 +50,8 @@ public final class Snapshot {
     }
 
     /**
-     * Builds a snapshot from values written in a fixed order. Eight small values share a word. Most arrays that are
-     * written have only two or three elements, so loops are faster than bulk copies. A writer can be used again after
-     * {@code take}.
+     * Builds a snapshot from values written in a fixed order. A writer can be used again after {@code take}. Arrays are
+     * copied in plain loops: most have only two or three elements, for which a bulk copy is slower.
      */
     public static final class Writer {
         private long[] words = new long[32];
@@ -57,7 +59,7 @@ public final class Snapshot {
         /** The number of words in use. */
         private int count;
 
-        /** The index of the word that takes the next byte. */
+        /** The index of the byte word that is being filled. */
         private int byteWordIndex;
 
         /** The position of the next byte in its word, in bits. {@code Long.SIZE} means that a new word must begin. */
@@ -118,7 +120,7 @@ public final class Snapshot {
             return taken;
         }
 
-        /** Like {@link #take()}, but returns {@code earlier} if it is equal. */
+        /** Like {@link #take()}, but saves the allocation by returning {@code earlier} if that has the same words. */
         public Snapshot take(Snapshot earlier) {
             if (!Arrays.equals(words, 0, count, earlier.words, 0, earlier.words.length)) {
                 return take();
@@ -183,7 +185,7 @@ public final class Snapshot {
             return value;
         }
 
-        /** The remaining longs: the state of the arch hooks. */
+        /** Reads all remaining words. The kernel writes the state of the architecture's hooks there, at the end. */
         public long[] rest() {
             long[] rest = Arrays.copyOfRange(words, next, words.length);
             next = words.length;

@@ -4,8 +4,9 @@ import java.util.Arrays;
 import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
 
 /**
- * An int array whose elements mostly have a default value. Short arrays are dense; long ones keep the non-default
- * values in a hash map. {@code SparseIntArrayTest} checks that both forms behave the same.
+ * An int array whose elements mostly have a default value. A short array has the <em>dense</em> form, a plain
+ * {@code int[]}. A long array has the <em>sparse</em> form, a hash map of the non-default values.
+ * {@code SparseIntArrayTest} checks that both forms behave the same.
  */
 public final class SparseIntArray {
     /** The maximum length of the dense form. */
@@ -24,7 +25,7 @@ public final class SparseIntArray {
     /** The non-default elements by index, in the sparse form. */
     private final IntIntHashMap map = new IntIntHashMap();
 
-    /** The number of non-default values, or {@code UNKNOWN} if they need recounting. */
+    /** The number of non-default values. In the dense form only, it is {@code UNKNOWN} from a copy until a recount. */
     private int nonDefaults;
 
     public SparseIntArray(int length, int defaultValue) {
@@ -76,7 +77,7 @@ public final class SparseIntArray {
         return nonDefaults == 0;
     }
 
-    /** Counts the non-default values in a range. */
+    /** Counts the non-default values in a range of the dense form. */
     private int countNonDefaults(int from, int count) {
         int n = 0;
         for (int i = from; i < from + count; i++) {

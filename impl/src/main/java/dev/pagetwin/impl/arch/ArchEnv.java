@@ -7,18 +7,22 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Kernel services available to an {@link ArchHooks} implementation. */
+/**
+ * The kernel services that a <em>design</em> may call. A design is an implementation of {@link ArchHooks}, the
+ * architecture's code for memory tags. A page has one 4-bit tag for each <em>granule</em> of 16 bytes. In a
+ * <em>packed</em> array, each byte holds two tags.
+ */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public interface ArchEnv {
-    /** The size of the kernel; {@link Geometry#tagBytes} is the size of a page's packed tags. */
+    /** The sizes of the modelled machine. {@link Geometry#tagBytes} is the size of a page's packed tags. */
     Geometry geometry();
 
     // ---- tag memory
 
-    /** Reads all tags of a page, 4 bits per granule. They are valid only if {@link #tagged}. */
+    /** Reads all tags of a page into {@code packed}. They are valid only if the page is {@link #tagged}. */
     void readTags(@PfnNo int pfn, byte[] packed);
 
-    /** Writes all tags of a page, 4 bits per granule. */
+    /** Writes all tags of a page from {@code packed}. */
     void writeTags(@PfnNo int pfn, byte[] packed);
 
     /** Writes zero to all tags of a page. */
@@ -30,7 +34,8 @@ public interface ArchEnv {
     // ---- the page flags for tags
 
     /**
-     * Whether {@code PG_mte_tagged} is set, meaning that the tags are valid. Without a lock, false may be out of date.
+     * Whether {@code PG_mte_tagged} is set, meaning that the tags are valid. Until the hook has taken a lock, the
+     * answer false may be out of date, because another task may just have tagged the page.
      */
     boolean tagged(@PfnNo int pfn);
 
@@ -44,15 +49,19 @@ public interface ArchEnv {
     boolean tryTagLock(@PfnNo int pfn);
 
     /**
-     * Declares that the hook holds a lock other than {@code PG_mte_lock}, so that {@link #tagged} is current from here
-     * on. Not needed for {@code synchronized}, or for a lock in the design's fields.
+     * Tells the model that the hook now holds a lock other than {@code PG_mte_lock}. From then on, the answer of
+     * {@link #tagged} is up to date. The model itself notices {@code synchronized} and locks in the design's fields, so
+     * they need no such call.
      */
     void ownLockTaken();
 
     /** Clears {@code PG_mte_tagged} and {@code PG_mte_lock}. */
     void clearTagFlags(@PfnNo int pfn);
 
-    /** Tests a flag as the model holds it between steps: a lock that is taken and dropped within a step is not seen. */
+    /**
+     * Tests a flag of a page. The model runs the kernel in small atomic steps. It does not record a lock that is taken
+     * and dropped within one step, so the flag of such a lock reads as clear.
+     */
     boolean has(@PfnNo int pfn, PageFlag flag);
 
     // ---- folios
@@ -67,24 +76,25 @@ public interface ArchEnv {
     // ---- allocation and swap state
 
     /**
-     * Whether an allocation succeeds: of a buffer for one page's tags, a table or a node. A step's {@code tagalloc}
-     * makes its nth call fail, once or from then on. Call it wherever a kernel would allocate; a design that needs no
-     * memory does not. Allowed only in hooks that can report a failed save, and in {@link ArchHooks#swapCacheDropped}.
+     * Asks whether an allocation succeeds, and allocates nothing itself. Call it wherever a kernel would allocate, be
+     * it a buffer for one page's tags, a table or a node. The checker injects failures here: the {@code tagalloc}
+     * argument of a step makes the nth call fail, or all calls from the nth on. Allowed only in hooks that can report a
+     * failed save, and in {@link ArchHooks#swapCacheDropped}.
      *
-     * @throws IllegalStateException in any other hook, which must not sleep or cannot fail
+     * @throws IllegalStateException in any other hook, because those hooks must not sleep or cannot fail
      */
     boolean allocTagBuffer();
 
     /**
-     * {@code mte_allocate_tag_storage}: like {@link #allocTagBuffer}, but returns a tracked buffer. It has leaked if
-     * the design loses it without {@link #freeTagStorage}.
+     * {@code mte_allocate_tag_storage}: like {@link #allocTagBuffer}, but really returns a buffer. The checker reports
+     * a leak if the design drops the buffer without calling {@link #freeTagStorage}.
      *
      * @return a buffer for one page's packed tags, which is not zeroed, or null if allocation fails
      */
     byte @Nullable [] allocateTagStorage();
 
     /**
-     * {@code mte_free_tag_storage}. The buffer is poisoned.
+     * {@code mte_free_tag_storage}: frees and poisons a buffer from {@link #allocateTagStorage}.
      *
      * @throws IllegalStateException on an invalid or double free
      */
@@ -93,12 +103,14 @@ public interface ArchEnv {
     /** The PTE at a virtual page; {@code pte_none} if the address space does not exist. */
     long pte(int mm, @VpnNo int va);
 
-    /** Whether the shmem file has a swap entry at the offset. */
+    /** Whether the machine's only shmem file has a swap entry at this page offset. */
     boolean fileSwapped(int offset);
 
-    /** Whether the slot may be allocated. A slot in the swap slot cache is not free. */
+    /** Whether the swap slot is free for allocation. A slot that waits in the swap slot cache is not free. */
     boolean slotFree(@SlotNo int slot);
 
-    /** {@code SWAP_HAS_CACHE}: the slot's page is in the swap cache, or a swap cache bypass is reading it. */
+    /**
+     * {@code SWAP_HAS_CACHE}: the slot's page is in the swap cache, or a fault that bypasses the cache is reading it.
+     */
     boolean slotHasCache(@SlotNo int slot);
 }

@@ -7,11 +7,11 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.apiguardian.api.API;
 
 /**
- * The architecture hooks called by core mm, one method per call site. An implementation is called a <em>design</em>.
- * The defaults match the kernel's generic fallbacks.
+ * The hooks through which core mm lets an architecture handle memory tags, one method per call site. An implementation
+ * is called a <em>design</em>. The default methods match the kernel's generic fallbacks.
  *
- * <p>{@link dev.pagetwin.impl.arch.mte.Mte} implements arm64's
- * handling of resident pages. To change only how tags are saved across swap, extend it and implement
+ * <p>{@link dev.pagetwin.impl.arch.mte.Mte} implements arm64's handling of resident pages. To change only how tags are
+ * saved across swap, extend it and implement
  * {@link #prepareToSwap}, {@link #swapRestore}, {@link #swapInvalidatePage}, {@link #swapInvalidateArea} and
  * {@link #expectedTags}.
  *
@@ -19,16 +19,16 @@ import org.apiguardian.api.API;
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public interface ArchHooks extends DesignHooks {
-    // @Guarantee.By marks a method whose code keeps a promise, such as "does nothing", that lets bulk operations skip
-    // calls of it. An override without the annotation withdraws the promise and is always called. So a design may
-    // ignore these annotations.
+    // A design may ignore the @Guarantee.By annotations. Each promises something about the code of the method that it
+    // marks, such as "does nothing", so that the kernel's loops over many pages can skip the call. An override without
+    // the annotation makes no such promise, and is always called.
 
     /** Supplies the kernel services. Called once, before any other hook. */
     void attach(ArchEnv env);
 
     // ---- the store for swapped-out tags
 
-    /** Whether tags are saved in {@link #unmapOne}; if not, in {@link #prepareToSwap}. */
+    /** True if the design saves tags in {@link #unmapOne}, and false if it saves them in {@link #prepareToSwap}. */
     default boolean savesAtUnmap() {
         return false;
     }
@@ -57,7 +57,9 @@ public interface ArchHooks extends DesignHooks {
         return true;
     }
 
-    /** Frees the saved tags of {@code saved} consecutive slots. */
+    /**
+     * Undoes a partial {@link #prepareToSwapFolio}: frees the tags of the first {@code saved} slots from {@code slot}.
+     */
     default void rollBack(@SlotNo int slot, int saved) {
         for (int i = saved - 1; i >= 0; i--) {
             swapInvalidatePage(Ids.slot(slot + i));
@@ -65,16 +67,16 @@ public interface ArchHooks extends DesignHooks {
     }
 
     /**
-     * Whether every zeroed page gets zero tags, even outside tagged VMAs. Such a design needs tag storage for every
-     * page, so it is not tested with dynamic tag storage.
+     * Whether every zeroed page gets zero tags, even outside tagged VMAs. Such a design needs tag memory for every
+     * page. So it is not tested with dynamic tag storage, where the kernel lends unused tag memory out as ordinary RAM.
      */
     default boolean scrubs() {
         return false;
     }
 
     /**
-     * Whether {@link #unmapOne} has something to save for this PTE, so that saving can fail. Asked only if
-     * {@link #savesAtUnmap} is true.
+     * Whether {@link #unmapOne} has something to save for this PTE. Only then may the checker make the save fail. Asked
+     * only if {@link #savesAtUnmap} is true.
      */
     default boolean savesForPte(long oldPte, @PfnNo int pfn) {
         return true;
@@ -119,17 +121,18 @@ public interface ArchHooks extends DesignHooks {
     }
 
     /**
-     * {@code arch_remap_one}: not in Linux, requested in review of the ADI patch series. Undoes a successful
-     * {@link #unmapOne} or {@link #migrateOne} when the page is pinned and stays mapped. Under the folio lock and the
-     * page table lock: must not sleep.
+     * {@code arch_remap_one}: undoes a successful {@link #unmapOne} or {@link #migrateOne} when the page is pinned and
+     * stays mapped. Not in Linux; a reviewer of the patches for SPARC's memory tags (ADI) asked for it. Under the folio
+     * lock and the page table lock: must not sleep.
      *
      * @param oldPte the PTE that is put back
      */
     default void remapOne(int mm, @VpnNo int va, long oldPte, @PfnNo int pfn) {}
 
     /**
-     * Not in Linux; requested in review of the ADI patch series. Called from {@code do_swap_page} and {@code unuse_pte}
-     * before a present PTE replaces the swap entry. Under the folio lock and the page table lock: must not sleep.
+     * Lets a design restore the tags that {@link #unmapOne} saved. Called from {@code do_swap_page} and
+     * {@code unuse_pte} before a present PTE replaces the swap entry. Not in Linux; a reviewer of the ADI patches asked
+     * for it. Under the folio lock and the page table lock: must not sleep.
      *
      * @param newPte the PTE that is about to be installed
      */
@@ -138,8 +141,8 @@ public interface ArchHooks extends DesignHooks {
 
     /**
      * {@code arch_unmap_one} where migration calls it, from {@code try_to_migrate_one}, before the migration entry is
-     * installed. There is no slot: {@link #copyHighpage} copies the tags to the destination, and nothing reads them
-     * meanwhile. Under the folio lock and the page table lock: must not sleep.
+     * installed. There is no swap slot. {@link #copyHighpage} later copies the tags to the destination page, and
+     * nothing reads them before that. Under the folio lock and the page table lock: must not sleep.
      *
      * @param oldPte the PTE that maps the page
      * @return false if saving the tags failed; the old PTE then stays
@@ -157,8 +160,8 @@ public interface ArchHooks extends DesignHooks {
 
     /**
      * Not in Linux. Called from {@code swap_read_folio}, with or without swap cache bypass, so that saved tags can be
-     * fetched into memory. A design may rely on this order: if {@link #swapRestore} gets a page without
-     * {@code PG_mte_tagged}, this hook was called for the slot before. Under the folio lock; may sleep.
+     * fetched into memory. A design may rely on this hook being called for a slot before {@link #swapRestore} is asked
+     * to restore an untagged page from that slot. Under the folio lock; may sleep.
      */
     @Guarantee.By(Guarantee.READ_ONLY_RESTORES)
     default void swapSlotRead(@SlotNo int slot) {}
@@ -168,8 +171,9 @@ public interface ArchHooks extends DesignHooks {
     default void swapCacheRead(@SlotNo int slot, @PfnNo int pfn) {}
 
     /**
-     * Not in Linux. Called before a clean folio leaves the swap cache without writeback, with its first page and slot,
-     * so that tags can be saved again if their saved copy was freed. Under the folio lock.
+     * Not in Linux. Called before a clean folio leaves the swap cache without writeback. A design that has freed the
+     * folio's saved tags can save them again here. The arguments are the folio's first page and first slot. Under the
+     * folio lock.
      */
     @Guarantee.By(Guarantee.UNMAP_IDLE)
     default void swapCacheDropped(@PfnNo int pfn, @SlotNo int slot) {}
@@ -200,14 +204,15 @@ public interface ArchHooks extends DesignHooks {
     // ---- pages in memory
 
     /**
-     * {@code copy_highpage}, from {@code folio_mc_copy}: copies the tags, after the data. Both pages are held.
-     * A migration that retries copies again, so {@code to} may already have {@code PG_mte_tagged} from the first copy.
+     * {@code copy_highpage}, from {@code folio_mc_copy}: copies the tags, after the data. The caller holds a reference
+     * to both pages. A migration that retries copies again, so {@code to} may already have {@code PG_mte_tagged} from
+     * the first copy.
      */
     default void copyHighpage(@PfnNo int to, @PfnNo int from) {}
 
     /**
-     * {@code copy_user_highpage}, from {@code wp_page_copy}: copies the tags, after the data. No lock; both pages are
-     * held.
+     * {@code copy_user_highpage}, from {@code wp_page_copy}: copies the tags, after the data. The caller holds a
+     * reference to both pages, but no lock.
      *
      * @param tagged whether the VMA is tagged
      */
@@ -216,24 +221,24 @@ public interface ArchHooks extends DesignHooks {
     }
 
     /**
-     * {@code set_pte_at}, before a present PTE is installed. Under the page table lock: must not sleep. Where a swap
-     * entry is replaced, its slot may already have been reused.
+     * {@code set_pte_at}, before a present PTE is installed. Under the page table lock: must not sleep. If the old PTE
+     * is a swap entry, its slot may already have been freed and reused.
      */
     @Guarantee.By(Guarantee.SET_IDLE)
     default void setPte(int mm, @VpnNo int va, long newPte) {}
 
     /**
-     * Begins tag initialisation, from {@code change_pte_range}: takes {@code PG_mte_lock} and zeroes the tags. Core mm
-     * later calls {@link #setPte}, which completes it by setting {@code PG_mte_tagged}. Under the page table lock but
-     * not the folio lock, so it can race with another address space, which may have tagged the page by now.
+     * Begins to initialise a page's tags, from {@code change_pte_range}: takes {@code PG_mte_lock} and zeroes the tags.
+     * Core mm later calls {@link #setPte}, which finishes by setting {@code PG_mte_tagged}. Under the page table lock
+     * but not the folio lock. So another process that maps the page may already have tagged it.
      */
     default void clearTags(@PfnNo int pfn) {}
 
     /**
      * {@code prep_new_page}: a frame was allocated. No lock is held; the caller has the only reference.
      *
-     * @param zero whether it is to be zeroed ({@code __GFP_ZERO})
-     * @param zeroTags whether it is for a tagged VMA and is to be zeroed with its tags ({@code __GFP_ZEROTAGS})
+     * @param zero whether the page is to be zeroed ({@code __GFP_ZERO})
+     * @param zeroTags whether the page is for a tagged VMA, so its tags are to be zeroed too ({@code __GFP_ZEROTAGS})
      */
     @Guarantee.By({Guarantee.PREPARE_INITS_TAGS, Guarantee.READ_ONLY_RESTORES})
     default void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {}

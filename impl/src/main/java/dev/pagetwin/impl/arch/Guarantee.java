@@ -13,9 +13,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A bound on the effects of {@link ArchHooks} methods, which lets bulk operations skip per-PTE calls. Each method that
- * a guarantee depends on is annotated with {@link By}. An unannotated override revokes the guarantee, so it is always
- * called.
+ * A promise that some {@link ArchHooks} methods do little or nothing. The kernel's loops over many pages use such
+ * promises to skip the call of a hook for each page.
+ *
+ * <p>Each method whose code a guarantee depends on is annotated with {@link By}. An override that does not repeat the
+ * annotation revokes the guarantee. For example, the empty default of {@link ArchHooks#zapPte} is annotated with
+ * {@link #ZAP_IDLE}, so munmap need not call it. If a class overrides {@code zapPte} without the annotation, munmap
+ * calls the hook for every PTE.
  */
 public enum Guarantee {
     /** The hook for zapping a PTE is a no-op. */
@@ -36,9 +40,9 @@ public enum Guarantee {
     FREE_CLEARS_FLAGS,
     /** The swap-out hook is a no-op for an untagged page. */
     SAVE_SKIPS_UNTAGGED,
-    /** {@link UntaggedSlots#untaggedSlots} identifies slots for which restore and invalidate are no-ops. */
+    /** Restore and invalidate are no-ops for the swap slots that {@link UntaggedSlots#untaggedSlots} counts. */
     KNOWS_UNTAGGED_SLOTS,
-    /** Swap-in only initialises tags and calls {@link ArchHooks#swapRestore}. */
+    /** When a page is read from swap, the hooks only initialise its tags and call {@link ArchHooks#swapRestore}. */
     READ_ONLY_RESTORES;
 
     /** Marks a method that upholds these guarantees. */
@@ -55,7 +59,7 @@ public enum Guarantee {
         }
     }
 
-    /** The guarantees that a design gives: those that some method declares, and that no override drops. */
+    /** The guarantees that these hooks give. A guarantee counts if a method declares it and no override revokes it. */
     public static Set<Guarantee> of(ArchHooks design) {
         Map<Signature, Set<Guarantee>> upheldByOverride = new HashMap<>();
         Set<Guarantee> revoked = EnumSet.noneOf(Guarantee.class);
@@ -69,8 +73,8 @@ public enum Guarantee {
     }
 
     /**
-     * Adds the methods of one class. Call it from the subclass upwards, so that the override that really runs is seen
-     * first.
+     * Adds the guarantees that the methods of one class declare or revoke. Call it for a subclass before its
+     * superclass, so that the first method seen with a signature is the override that really runs.
      *
      * @param upheldByOverride for each method, the guarantees of the override that runs
      * @param declared receives every guarantee that a method declares
@@ -84,6 +88,7 @@ public enum Guarantee {
         for (Method method : type.getDeclaredMethods()) {
             By by = method.getAnnotation(By.class);
             Set<Guarantee> annotated = by == null ? Set.of() : new HashSet<>(List.of(by.value()));
+            // If a subclass overrides this method, the map has that override's guarantees already, and keeps them.
             Set<Guarantee> upheld = upheldByOverride.computeIfAbsent(Signature.of(method), s -> annotated);
             for (Guarantee guarantee : annotated) {
                 if (!upheld.contains(guarantee)) {

@@ -3,15 +3,23 @@ package dev.pagetwin.impl.arch;
 import dev.pagetwin.spec.id.PfnNo;
 import org.apiguardian.api.API;
 
-/** Kernel services for {@link PageTableHooks}. Addresses are virtual page numbers. */
+/**
+ * The kernel services that a <em>design</em> may call. A design is an implementation of {@link PageTableHooks}, arm64's
+ * contpte code. That code <em>folds</em> an aligned block of PTEs by setting {@code PTE_CONT} in them, so that they
+ * share one TLB entry, and <em>unfolds</em> the block by clearing the bit. {@code mm} is the number of an address
+ * space, and {@code va} a virtual page number.
+ */
 @API(status = API.Status.MAINTAINED, since = "1.1")
 public interface PageTableEnv {
     /**
-     * {@code CONT_PTES}: the PTEs in a contpte block, a power of two. If it is 1, no accessor of the design is called.
+     * {@code CONT_PTES}: the number of PTEs in a block, a power of two. The value 1 turns contpte off, and the design's
+     * PTE accessors are then never called.
      */
     int contPtes();
 
-    /** The CPU's level of break-before-make, 0 to 3. Only level 3 allows a fold or an unfold without a flush. */
+    /**
+     * The CPU's break-before-make level (BBML), 0 to 3. Only level 3 allows a fold or an unfold without a TLB flush.
+     */
     int bbmLevel();
 
     /** Whether hardware makes PTEs young and dirty (FEAT_HAFDBS). If not, it never changes a PTE. */
@@ -35,7 +43,8 @@ public interface PageTableEnv {
     long exchange(int mm, int va, long pte);
 
     /**
-     * {@code cmpxchg_relaxed}: stores a PTE if the expected one is there. Returns the one that was there.
+     * {@code cmpxchg_relaxed}: stores {@code pte} if the current PTE equals {@code expected}. Returns the old PTE in
+     * either case.
      *
      * @throws IndexOutOfBoundsException beyond the address space
      */
@@ -47,8 +56,8 @@ public interface PageTableEnv {
     void flush(int mm, int va, int count);
 
     /**
-     * {@code local_flush_tlb_page}: the same without the other CPUs. That is enough only if the PTEs allow all that
-     * they did.
+     * {@code local_flush_tlb_page}: like {@link #flush}, but leaves out the other CPUs. That is enough only if the new
+     * PTEs allow every access that the old PTEs allowed.
      */
     void flushLocal(int mm, int va, int count);
 

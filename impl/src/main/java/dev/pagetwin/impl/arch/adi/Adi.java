@@ -15,19 +15,19 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * The kernel's handling of memory tags for SPARC's Application Data Integrity (ADI), as merged in 2018. ADI is SPARC's
  * counterpart of arm64's MTE. This class implements the hooks that core mm calls.
  *
- * <p>Unmapping an ADI-enabled PTE saves its tags in a per-mm store, keyed by address.
- * {@code do_swap_page} restores them after installing the PTE. No other path updates the store, so moving, copying or
- * zapping a swap entry leaves its saved tags behind.
+ * <p>When reclaim unmaps an ADI-enabled PTE, the page's tags are saved in the {@link TagStore} of the address space,
+ * keyed by address. {@code do_swap_page} restores them after installing the PTE. No other path updates the store, so
+ * moving, copying or zapping a swap entry leaves its saved tags behind. These are Linux's bugs, modelled on purpose.
  *
- * <p>SPARC has no equivalent of {@code PG_mte_tagged}. The model keeps the flag to mark tags that userspace may rely
- * on. It is set when a page is zeroed, copied or restored, and when a PTE allows tag access, whatever the tag memory
- * holds.
- *
- * <p>A {@link TagStore} consists of <em>descriptors</em>. Each holds the saved tags of a range of addresses, and counts
- * its users: the saves that were not restored yet. A descriptor is named by its index, and -1 means none.
+ * <p>A store consists of <em>descriptors</em>. Each holds the saved tags of a range of addresses, and counts its
+ * <em>users</em>. A save adds a user, and a restore drops one. A descriptor is named by its index, and -1 means none.
  *
  * <p>For example, reclaim unmaps the page at address 2, which saves its tags under that address. mremap then moves the
  * swap entry to address 6. A fault there finds no saved tags, so the tags are lost, and the descriptor keeps its user.
+ *
+ * <p>SPARC has no equivalent of {@code PG_mte_tagged}, but the model still uses the flag, to mark the tags that user
+ * space may rely on. The flag is set when a page is zeroed, copied or restored. It is also set when a PTE allows tag
+ * access, even if the tags were never initialised.
  */
 public class Adi implements ArchHooks {
     /** The number of descriptors in each address space. */
@@ -128,8 +128,8 @@ public class Adi implements ArchHooks {
     }
 
     /**
-     * Marks the page's tags as valid, without writing them. The model sets {@code PG_mte_lock} before {@code
-     * PG_mte_tagged}, as arm64 does.
+     * Marks the page's tags as valid, without writing them. Takes {@code PG_mte_lock} first, as arm64 does, and then
+     * sets {@code PG_mte_tagged}.
      */
     protected final void publish(@PfnNo int pfn) {
         if (!env().tagged(pfn)) {
@@ -178,9 +178,9 @@ public class Adi implements ArchHooks {
     }
 
     /**
-     * {@code adi_save_tags}: saves the tags and takes a reference on the address's descriptor. Returns false if no
-     * descriptor or memory is available. Linux allocates only for a new descriptor, but the model lets an injected
-     * allocation failure hit every save.
+     * {@code adi_save_tags}: saves the tags, and adds a user to the address's descriptor. Returns false if no
+     * descriptor or memory is available. In Linux only a save that needs a new descriptor allocates memory. In the
+     * model, the checker can make the allocation fail in every save.
      */
     protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {
         TagStore store = stores[mm];
@@ -208,7 +208,7 @@ public class Adi implements ArchHooks {
         }
     }
 
-    /** {@code adi_restore_tags}: restores whatever the descriptor holds for the address, and drops a reference. */
+    /** {@code adi_restore_tags}: restores whatever the descriptor holds for the address, and drops one of its users. */
     protected void restore(int mm, @VpnNo int va, @PfnNo int pfn) {
         TagStore store = stores[mm];
         int descriptor = store.covering(va);

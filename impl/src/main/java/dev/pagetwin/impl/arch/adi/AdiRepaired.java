@@ -10,13 +10,22 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
- * {@link Adi} with the fixes requested in review. Every path restores tags before a present PTE replaces a swap entry.
- * Saved tags follow their swap entry when it is moved, copied, zapped or swapped in. A descriptor covers one page and
- * has at most one user, so a lookup finds only tags that were saved.
+ * The handling of SPARC's memory tags (ADI), with the fixes that kernel reviewers asked for. As in {@link Adi}, the
+ * tags of a swapped-out page are saved by virtual address, in a store that belongs to the address space. The store
+ * consists of <em>descriptors</em>, reference-counted buffers that each hold the tags of a range of addresses. The
+ * fixes are:
+ *
+ * <ul>
+ *   <li>Every path restores the tags before a present PTE replaces a swap entry.
+ *   <li>Saved tags are moved, copied and freed together with their swap entry.
+ *   <li>A descriptor covers only one page. So if {@code covering(va)} finds a descriptor, tags were really saved for
+ *       that address, and not just for a neighbour.
+ *   <li>The tags of shmem pages are saved too, by file offset.
+ * </ul>
  */
 public class AdiRepaired extends Adi {
     /** The saved tags of shmem pages, by file offset. {@link #attach} replaces this empty store. */
-    private FileStore file = new FileStore(0, 0);
+    private FileStore file = new FileStore(/* offsets= */ 0, /* tagBytes= */ 0);
 
     /** One descriptor per virtual page, so that unmap never runs out of descriptors. */
     @Override
@@ -24,6 +33,7 @@ public class AdiRepaired extends Adi {
         return env().geometry().vas();
     }
 
+    /** A descriptor covers one page. */
     @Override
     protected int span() {
         return 1;
@@ -41,16 +51,20 @@ public class AdiRepaired extends Adi {
         return true;
     }
 
+    /** Copies the tags even if this VMA is not ADI-enabled. */
     @Override
     public void copyUserHighpage(@PfnNo int to, @PfnNo int from, boolean tagged) {
         copyHighpage(to, from);
     }
 
+    /** Does nothing, because {@link #restoreOne} has restored the tags before the PTE was installed. */
     @Override
-    // Empty, because restoreOne() has already restored the tags, before the PTE was installed.
     public void doSwapPage(int mm, @VpnNo int va, long newPte, @SlotNo int slot, @PfnNo int pfn) {}
 
-    /** Keeps tags already restored through another address space, since they may be newer. */
+    /**
+     * Restores the saved tags and frees them. If another process has already restored the page's tags, it may have
+     * changed them since. In that case the saved tags are only freed.
+     */
     @Override
     public void restoreOne(int mm, @VpnNo int va, long newPte, @SlotNo int slot, @PfnNo int pfn) {
         if (env().tagged(pfn)) {
@@ -70,7 +84,7 @@ public class AdiRepaired extends Adi {
         }
     }
 
-    /** Frees the saved tags, since the page stays mapped. */
+    /** Undoes {@link #unmapOne} for a page that stays mapped after all: frees the saved tags. */
     @Override
     public void remapOne(int mm, @VpnNo int va, long oldPte, @PfnNo int pfn) {
         drop(mm, va);
@@ -104,7 +118,7 @@ public class AdiRepaired extends Adi {
     private void copySavedTags(int mm, @VpnNo int from, int toMm, @VpnNo int to) {
         int descriptor = store(mm).covering(from);
         if (descriptor >= 0) {
-            int copy = store(toMm).claim(to, to);
+            int copy = store(toMm).claim(to, /* lastVa= */ to);
             store(toMm).put(copy, to, store(mm).get(descriptor, from));
             store(toMm).addUser(copy);
         }

@@ -5,8 +5,11 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Arrays;
 
 /**
- * The tag store of one address space: a fixed number of descriptors, each with the packed tags of a range of addresses
- * and a count of its users. A descriptor without users is free.
+ * Holds the memory tags of the swapped-out pages of one address space, keyed by virtual page, as Linux does on SPARC.
+ *
+ * <p>The store has a fixed number of <em>descriptors</em>, each named by its index. A descriptor holds the tags of a
+ * range of pages, and counts its <em>users</em>. The caller adds a user when it saves a page's tags, and drops a user
+ * when it restores them. A descriptor without users is free. Tags are <em>packed</em>, two to a byte.
  */
 final class TagStore {
     /** The most pages that a descriptor covers. */
@@ -68,14 +71,16 @@ final class TagStore {
         return -1;
     }
 
-    /** Whether a descriptor has no users. */
+    /** Whether at least one descriptor is free. */
     boolean hasFree() {
         return Arrays.stream(users).anyMatch(n -> n == 0);
     }
 
     /**
-     * Allocates a descriptor for a range that starts at {@code va} and ends before the range of the next descriptor in
-     * use. Requires {@link #hasFree}. Not modelled: Linux also extends a short range downwards.
+     * Gives a free descriptor a range that starts at {@code va}, and returns the descriptor. The range has {@link
+     * #span} pages, or fewer if it would go beyond {@code lastVa} or overlap a range in use. (Linux then extends the
+     * range downwards, but the model does not.) Requires {@link #hasFree}. The descriptor counts as free until {@link
+     * #addUser}.
      */
     int claim(@VpnNo int va, @VpnNo int lastVa) {
         for (int i = 0; i < users.length; i++) {
@@ -99,12 +104,12 @@ final class TagStore {
         use(descriptor, 1);
     }
 
-    /** Drops a user. The last user frees the descriptor and its saved tags. */
+    /** Drops a user. Dropping the last user frees the descriptor and its saved tags. */
     void dropUser(int descriptor) {
         use(descriptor, -1);
     }
 
-    /** Adds 1 or -1 to the saturating user count. At zero, frees the range's saved tags. */
+    /** Adds 1 or -1 to the user count, which never rises above 127. At zero, resets the descriptor's tags and range. */
     void use(int descriptor, int delta) {
         users[descriptor] = Math.min(users[descriptor] + delta, Byte.MAX_VALUE);
         if (users[descriptor] == 0) {
@@ -124,8 +129,8 @@ final class TagStore {
     }
 
     /**
-     * The number of longs that {@link #save} writes: for each descriptor, three longs for its start, end and users, and
-     * one long for each tag byte.
+     * The number of longs that {@link #save} writes for a snapshot of the kernel. Each descriptor takes three longs for
+     * its start, end and users, and one long for each tag byte.
      */
     int words() {
         return users.length * (3 + tags[0].length);

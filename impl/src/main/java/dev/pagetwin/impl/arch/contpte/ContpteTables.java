@@ -13,10 +13,11 @@ import java.util.Arrays;
 import java.util.function.BooleanSupplier;
 
 /**
- * arm64's contpte layer, which core mm does not see. A <em>block</em> is an aligned group of {@code CONT_PTES} PTEs. If
- * a block maps consecutive, aligned pages of one folio with equal attributes, the layer <em>folds</em> it: it sets
- * {@code PTE_CONT} in all its PTEs, so that one TLB entry can cover them. Before a part of a block changes, the layer
- * <em>unfolds</em> it, which clears the bit in all its PTEs.
+ * Page tables with arm64's contpte optimisation, which is hidden from core mm behind the PTE accessors. A
+ * <em>block</em> is an aligned group of {@code CONT_PTES} PTEs. If a block maps consecutive, aligned pages of one folio
+ * with equal attributes, this layer <em>folds</em> it: it sets {@code PTE_CONT} in all its PTEs, so that one TLB entry
+ * can cover them. Before a part of a block changes, the layer <em>unfolds</em> it, which clears the bit in all its
+ * PTEs.
  *
  * <p>Hardware may set the young and dirty bits in any PTE of a folded block, so a read <em>gathers</em> these bits from
  * all PTEs of the block. In this class a <em>word</em> is a raw PTE as it is stored, without gathered bits.
@@ -45,9 +46,10 @@ import java.util.function.BooleanSupplier;
  *   <li>{@code PteCodec.canonical(pte)} picks one of the equivalent ways to encode "dirty".
  * </ul>
  *
- * <p>Each accessor includes the TLB flush that its caller in core mm would do for the requested PTEs. Any wider flush
- * belongs to the contpte layer. The small protected methods exist so that a seeded bug (a deliberate bug that tests the
- * checker) or another version of this layer can override one decision.
+ * <p>In Linux, core mm flushes the TLB for the PTEs that it has changed. Here each accessor does that flush itself,
+ * besides the flushes of whole blocks that contpte needs. Many protected methods are very small, so that a subclass can
+ * override one decision. Such a subclass is another version of this layer, or a <em>seeded bug</em>, a deliberate bug
+ * that tests the checker.
  */
 public class ContpteTables extends PageTables {
     /**
@@ -103,8 +105,8 @@ public class ContpteTables extends PageTables {
     }
 
     /**
-     * Whether the block ending with this PTE would start at an aligned PFN. A PTE that is not present passes, and
-     * {@link #isFoldable} rejects it.
+     * Whether the PTE maps the last frame of an aligned block of frames. A PTE that is not present has no frame to
+     * test. The answer for it is true, and {@link #isFoldable} rejects it afterwards.
      */
     protected boolean isLastFrame(long pte) {
         return !PteCodec.isPresent(pte) || offsetInBlock(PteCodec.pfn(pte)) == blockSize - 1;
@@ -160,12 +162,12 @@ public class ContpteTables extends PageTables {
         long pteOfFirstPage = PteCodec.advance(PteCodec.withoutCont(pte), first - va);
         long newFirstPte = cont ? PteCodec.withCont(pteOfFirstPage) : pteOfFirstPage;
         // Break: clear the block and flush it, keeping the young and dirty bits of all its PTEs.
-        long wordWithOldFlags = clearBlock(mm, first, newFirstPte);
+        long newFirstPteWithFlags = clearBlock(mm, first, newFirstPte);
         flushBlock(mm, first);
         // Make: write the new PTEs.
         for (int i = 0; i < blockSize; i++) {
             syncTags(mm, first + i, PteCodec.advance(newFirstPte, i));
-            write(mm, first + i, PteCodec.advance(wordWithOldFlags, i));
+            write(mm, first + i, PteCodec.advance(newFirstPteWithFlags, i));
         }
     }
 
@@ -180,8 +182,8 @@ public class ContpteTables extends PageTables {
     }
 
     /**
-     * Calls the {@code set_pte_at} hook for a PTE that {@link #convert} rewrites. That hook initialises a page's memory
-     * tags. The page was mapped before, so its tags are valid already.
+     * Calls the {@code set_pte_at} hook for a PTE that {@link #convert} rewrites, as for any new PTE. The hook's job is
+     * to initialise a page's memory tags, but here they are valid already, because the page was mapped before.
      */
     protected void syncTags(int mm, int va, long pte) {
         arch.setPte(mm, Ids.vpn(va), pte);
@@ -293,7 +295,7 @@ public class ContpteTables extends PageTables {
 
     /**
      * Whether every PTE of the block already has the protection of {@code pte}, and is young and dirty if {@code pte}
-     * is. One such PTE is not enough, because hardware may read any PTE of the block.
+     * is. Checking only the PTE at {@code va} is not enough, because hardware may read any PTE of the block.
      */
     protected boolean grants(int mm, int va, long pte) {
         for (int i = first(va); i < first(va) + blockSize; i++) {
@@ -368,7 +370,8 @@ public class ContpteTables extends PageTables {
         boolean alignedAlike = offsetInBlock(va - PteCodec.pfn(pte)) == 0;
         boolean folds = blockSize > 1 && alignedAlike && isFoldable(word);
         int end = va + count;
-        // The folded part is the range, shrunk to block boundaries at both ends. It may be empty.
+        // The folded part is the range, shrunk to block boundaries at both ends. It may be empty. For example, with
+        // blocks of 4 PTEs, the range 3 to 12 has the folded part 4 to 11.
         int startRoundedUp = first(va + blockSize - 1);
         int endRoundedDown = first(end);
         int foldedStart = folds ? Math.min(startRoundedUp, end) : end;
@@ -450,7 +453,7 @@ public class ContpteTables extends PageTables {
     }
 
     /**
-     * The exclusive end of the range of {@link #clearYoungDirtyAll}. A method so that a seeded bug can get it wrong.
+     * The exclusive end of the range of {@link #clearYoungDirtyAll}. A seeded bug overrides this method.
      */
     protected int end(int va, int count) {
         return va + count;
@@ -467,13 +470,13 @@ public class ContpteTables extends PageTables {
     }
 
     /**
-     * For a subclass that runs a <em>design</em>, a user's own contpte code that is under test. Runs the design's
-     * {@code clear_flush_young_ptes}, passed as {@code clearYoung}, which makes PTEs old and answers whether they were
-     * young. Then checks that answer. Linux's reclaim acts on the answer, but the model does not, so a wrong answer
-     * would otherwise go unnoticed.
+     * Runs {@code clearYoung} and checks its answer. {@code clearYoung} is the {@code clear_flush_young_ptes} of a
+     * user's own contpte code, which a subclass is testing. It makes {@code count} PTEs old, and answers whether any
+     * was young. Linux's reclaim acts on the answer, but the model does not, so only this check can notice a wrong
+     * answer.
      *
      * <p>The answer must be true if one of the PTEs was young. It may also be true if another PTE in the same folded
-     * blocks was young, or if another CPU races with the step.
+     * blocks was young, or if another CPU is accessing pages at the same time.
      *
      * @throws WrongYoungBit if the answer is wrong
      */
@@ -487,8 +490,9 @@ public class ContpteTables extends PageTables {
         boolean mayBeYoung = isRacing() || hasYoungWord(mm, widenedStart, widenedEnd);
         int youngWritesBefore = racedYoungWrites();
         boolean answer = clearYoung.getAsBoolean();
-        // A racing CPU may have made a PTE young just before the design made it old. The answer must then be true.
-        // racedYoungWrites() counts the young PTEs that were overwritten during a race, so it shows this case.
+        // A racing CPU may have made a PTE young just before clearYoung made it old. The answer must then be true.
+        // racedYoungWrites() counts the young PTEs that were overwritten during a race. If that count has grown and no
+        // PTE is young now, clearYoung has cleared a young bit.
         boolean clearedRacingYoung =
                 racedYoungWrites() > youngWritesBefore && !hasYoungWord(mm, widenedStart, widenedEnd);
         boolean isWrongYes = answer && !mayBeYoung;

@@ -11,16 +11,26 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Objects;
 
 /**
- * Page tables that forward each PTE accessor to a design's {@link PageTableHooks}, and then do the TLB flush that core
- * mm would do. The design reads and writes raw PTEs through the {@link PageTableEnv} from {@link #newEnv}. Hardware
- * updates and the checks of well-formed blocks are inherited from the reference. A <em>design</em> is a user's own
- * implementation of contpte, and {@code flushed} reports a TLB flush to the checker.
+ * Page tables that run a <em>design</em>: a user's own implementation of arm64's contpte code, which is under test.
+ * Each PTE accessor calls the design's hook in {@link PageTableHooks}, and then flushes the TLB as core mm would. The
+ * design reads and writes raw PTEs through the {@link PageTableEnv} from {@link #newEnv}. The hardware's PTE updates
+ * and the check for malformed contpte blocks are inherited unchanged.
+ *
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. These helpers occur
+ * throughout:
+ *
+ * <ul>
+ *   <li>{@code words()[at(mm, va)]} is the raw PTE, and {@code vas()} the number of pages in an address space.
+ *   <li>{@code flushed(mm, va, count)} reports a TLB flush to the checker. The model has no real TLB.
+ *   <li>{@code PteCodec.isMapped(pte)} is Linux's {@code pte_present}.
+ *   <li>{@code PteCodec.canonical(pte)} picks one of the equivalent ways to encode "dirty".
+ * </ul>
  */
 public final class HookedPageTables extends ContpteTables {
     private final PageTableHooks design;
     private final Frames frames;
 
-    /** The caller must attach {@link #newEnv} to the design. */
+    /** The caller must then pass the result of {@link #newEnv} to the design's {@link PageTableHooks#attach}. */
     public HookedPageTables(Geometry geometry, Frames frames, ArchHooks arch, PageTableHooks design) {
         super(geometry, frames, arch);
         this.design = design;
@@ -92,13 +102,14 @@ public final class HookedPageTables extends ContpteTables {
 
     @Override
     public void clearFlushYoungAll(int mm, @VpnNo int va, int count) {
+        // checkingYoung() runs the hook, and throws if the hook is wrong about whether a PTE was young.
         checkingYoung(mm, va, count, () -> design.clearYoungAll(mm, va, count));
         flushed(mm, va, count);
     }
 
     @Override
     public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
-        boolean isHandledByDesign = design.clearYoungDirtyAll(mm, va, count, hasFlag(flags, DIRTY));
+        boolean isHandledByDesign = design.clearYoungDirtyAll(mm, va, count, /* clean= */ hasFlag(flags, DIRTY));
         if (isHandledByDesign) {
             flushed(mm, va, count);
         } else {

@@ -10,9 +10,14 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
 /**
- * arm64's tag handling for resident pages. Tags are zeroed on allocation for a {@code VM_MTE} VMA or before the first
- * tagged PTE, and copied with the page. {@code PG_mte_tagged} is set after the tags are written. Freeing a page clears
- * the flag but not the tags. Subclasses handle swap.
+ * The hooks with which arm64 handles the memory tags (MTE) of pages in RAM. Subclasses add the hooks for swap.
+ *
+ * <p>A page's tags are zeroed when the page is allocated for a {@code VM_MTE} VMA, or else just before a PTE first
+ * allows access to them. Copying a page copies its tags. Whoever initialises the tags first takes {@code PG_mte_lock},
+ * then writes the tags, and then sets {@code PG_mte_tagged}. Freeing a page clears both flags, but not the tags.
+ *
+ * <p>{@code @Guarantee.By} promises that a method does no more than the named guarantees allow, so that the kernel's
+ * loops over many pages may skip the call. An override without the annotation is always called.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public abstract class Mte implements ArchHooks {
@@ -57,6 +62,7 @@ public abstract class Mte implements ArchHooks {
         }
     }
 
+    /** Zeroes the tags, unless {@code PG_mte_lock} is already taken. The caller sets {@code PG_mte_tagged} later. */
     @Override
     @Guarantee.By({Guarantee.PREPARE_INITS_TAGS, Guarantee.READ_ONLY_RESTORES})
     public void clearTags(@PfnNo int pfn) {
@@ -66,8 +72,8 @@ public abstract class Mte implements ArchHooks {
     }
 
     /**
-     * {@code mte_sync_tags}: zeroes an untagged page's tags, unless {@link #clearTags} already did, and sets
-     * {@code PG_mte_tagged}.
+     * {@code mte_sync_tags}: gives an untagged page zero tags, and sets {@code PG_mte_tagged}. If core mm has called
+     * {@link #clearTags} for the page before, the tags are not zeroed again.
      */
     @Guarantee.By({Guarantee.SET_INITS_TAGS, Guarantee.PREPARE_INITS_TAGS, Guarantee.READ_ONLY_RESTORES})
     protected void initTags(@PfnNo int pfn) {
@@ -84,8 +90,9 @@ public abstract class Mte implements ArchHooks {
         }
     }
 
-    /** Copies the tags, then sets {@code PG_mte_tagged}. A migration retry overwrites the tags of the earlier copy. */
+    /** Copies the tags, then sets {@code PG_mte_tagged}. */
     protected void copyTags(@PfnNo int to, @PfnNo int from) {
+        // Copy even if the lock is taken: a migration that retries must overwrite the tags of its earlier copy.
         env().tryTagLock(to);
         env().copyTags(to, from);
         env().setTagged(to);

@@ -6,22 +6,33 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * The first arm64 MTE swap patch series (2020). Except for shmem, tags are restored in {@code set_pte_at} when a tagged
- * PTE replaces a swap entry. {@code PG_mte_tagged} is set before the tags are written, without a lock. Pages that were
- * never swapped out, which the series does not cover, follow Linux 5.10: the first tagged PTE clears their tags.
+ * Saves and restores the memory tags of swapped pages as the first arm64 patch series did (2020), bugs included. It
+ * differs from today's Linux, the superclass, in these ways:
+ *
+ * <ul>
+ *   <li>Tags are restored in {@code set_pte_at}, when a tagged PTE replaces a swap entry. Only shmem restores them at
+ *       swap-in.
+ *   <li>The saved tags are restored even if the page has tags already, which may be newer.
+ *   <li>{@code PG_mte_tagged} is set before the tags are written, and without a lock.
+ * </ul>
+ *
+ * <p>The series does not cover pages that were never swapped out. For them this class follows Linux 5.10: the first
+ * tagged PTE zeroes their tags.
  */
 public class Mte2020 extends MteSwapTags {
+    /** Does nothing, because {@link #setPte} restores the tags. */
     @Override
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {}
 
     @Override
     public void setPte(int mm, @VpnNo int va, long newPte) {
         if (PteCodec.isPresent(newPte) && PteCodec.isTagged(newPte)) {
-            syncTags(env().pte(mm, va), PteCodec.pfn(newPte));
+            long oldPte = env().pte(mm, va);
+            syncTags(oldPte, PteCodec.pfn(newPte));
         }
     }
 
-    /** Restores explicitly, because shmem swap-in installs no PTE. */
+    /** Restores the tags here, because shmem swap-in installs no PTE and so never reaches {@link #setPte}. */
     @Override
     public void shmemSwapIn(int offset, @SlotNo int slot, @PfnNo int pfn) {
         byte[] packed = savedTags(slot);
@@ -31,8 +42,8 @@ public class Mte2020 extends MteSwapTags {
     }
 
     /**
-     * {@code mte_sync_tags}: restores the saved tags if the old PTE is a swap entry that has some, and otherwise zeroes
-     * the tags of an untagged page. If two processes share a swapped page, both restore it.
+     * {@code mte_sync_tags}: if the old PTE is a swap entry with saved tags, restores them. Otherwise zeroes the tags
+     * of an untagged page. If two processes share a swapped page, each restores its tags.
      */
     private void syncTags(long oldPte, @PfnNo int pfn) {
         byte[] packed = PteCodec.isSwap(oldPte) ? savedTags(slot(oldPte)) : null;
@@ -47,18 +58,18 @@ public class Mte2020 extends MteSwapTags {
         return env().geometry().slot(PteCodec.swapType(pte), PteCodec.swapOffset(pte));
     }
 
-    /** Whether the tags of a page that has them already are restored again. */
+    /** Whether saved tags are restored even to a page that has tags already. A repaired subclass returns false. */
     protected boolean restoresTwice() {
         return true;
     }
 
-    /** Sets {@code PG_mte_tagged}, and only then runs {@code tags}, which writes the tags. */
-    protected void flag(@PfnNo int pfn, Runnable tags) {
+    /** Sets {@code PG_mte_tagged}, and only then writes the tags. A repaired subclass reverses the order. */
+    protected void flag(@PfnNo int pfn, Runnable writeTags) {
         env().setTagged(pfn);
-        tags.run();
+        writeTags.run();
     }
 
-    /** Clears the tags with only {@code PG_mte_tagged} for synchronisation. */
+    /** Zeroes the tags of an untagged page, without taking {@code PG_mte_lock}. */
     @Override
     public void clearTags(@PfnNo int pfn) {
         if (!env().tagged(pfn)) {

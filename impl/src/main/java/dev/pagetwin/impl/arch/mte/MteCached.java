@@ -7,14 +7,17 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * Eager tag restore, suggested in review of the first MTE swap patch series to save memory. Reading a page into the
- * swap cache restores its tags and frees the saved copy. A clean page is dropped without writeback, so
- * {@link #swapCacheDropped} saves the tags again. That allocation is assumed to succeed; a real kernel would have to
- * keep the page on failure.
+ * A variant of {@link MteSwapTags} that frees the saved tags of a swapped page early, to save memory. A reviewer of the
+ * first MTE swap patch series suggested it. As soon as a page is read into the swap cache, its tags are restored and
+ * the saved copy is freed.
+ *
+ * <p>The page then has the only copy of its tags. If the page stays clean, reclaim drops it without writeback, which is
+ * where tags are normally saved. So {@link #swapCacheDropped} saves them again. The model assumes that this allocation
+ * succeeds; a real kernel would have to keep the page on failure.
  */
 public class MteCached extends MteSwapTags {
-    /** Slots whose saved tags were restored and freed. */
-    private final BitSet taken = new BitSet();
+    /** The slots whose saved tags were freed, because the page in the swap cache now has them. */
+    private final BitSet tagsOnlyInPage = new BitSet();
 
     @Override
     public void swapCacheRead(@SlotNo int slot, @PfnNo int pfn) {
@@ -22,14 +25,14 @@ public class MteCached extends MteSwapTags {
         if (tags != null) {
             restore(slot, pfn, tags);
             erase(slot);
-            taken.set(slot);
+            tagsOnlyInPage.set(slot);
         }
     }
 
     @Override
     public void swapCacheDropped(@PfnNo int pfn, @SlotNo int slot) {
         for (int i = 0; i < env().folioPages(pfn); i++) {
-            if (taken.get(slot + i)) {
+            if (tagsOnlyInPage.get(slot + i)) {
                 save(Ids.pfn(pfn + i), Ids.slot(slot + i));
             }
         }
@@ -37,44 +40,45 @@ public class MteCached extends MteSwapTags {
 
     @Override
     protected boolean store(@SlotNo int slot, byte[] tags) {
-        taken.clear(slot);
+        tagsOnlyInPage.clear(slot);
         return super.store(slot, tags);
     }
 
     @Override
     public void swapInvalidatePage(@SlotNo int slot) {
-        taken.clear(slot);
+        tagsOnlyInPage.clear(slot);
         super.swapInvalidatePage(slot);
     }
 
     @Override
     public void swapInvalidateArea(int type) {
         int first = env().geometry().firstSlot(type);
-        taken.clear(first, first + env().geometry().slotsPerDevice());
+        tagsOnlyInPage.clear(first, first + env().geometry().slotsPerDevice());
         super.swapInvalidateArea(type);
     }
 
     // ---- snapshots
 
-    /** Serialises the saved tags, then one bit per slot. */
+    /** Serialises the saved tags, followed by the bits of {@link #tagsOnlyInPage}. */
     @Override
     public long[] save() {
         long[] savedTags = super.save();
-        long[] bits = taken.toLongArray();
-        long[] saved = Arrays.copyOf(savedTags, savedTags.length + wordsOfBits());
+        long[] bits = tagsOnlyInPage.toLongArray();
+        long[] saved = Arrays.copyOf(savedTags, savedTags.length + bitmapLongs());
         System.arraycopy(bits, 0, saved, savedTags.length, bits.length);
         return saved;
     }
 
     @Override
     public void load(long[] saved) {
-        int savedTags = saved.length - wordsOfBits();
-        super.load(Arrays.copyOf(saved, savedTags));
-        taken.clear();
-        taken.or(BitSet.valueOf(Arrays.copyOfRange(saved, savedTags, saved.length)));
+        int bitmapStart = saved.length - bitmapLongs();
+        super.load(Arrays.copyOf(saved, bitmapStart));
+        tagsOnlyInPage.clear();
+        tagsOnlyInPage.or(BitSet.valueOf(Arrays.copyOfRange(saved, bitmapStart, saved.length)));
     }
 
-    private int wordsOfBits() {
+    /** The number of longs that hold one bit for each swap slot. */
+    private int bitmapLongs() {
         return (env().geometry().slots() + Long.SIZE - 1) / Long.SIZE;
     }
 }

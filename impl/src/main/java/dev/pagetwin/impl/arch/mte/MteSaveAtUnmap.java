@@ -8,13 +8,18 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.function.IntFunction;
 
-/** A variant of {@link MteSwapTags} that saves tags in {@code arch_unmap_one}, once per PTE. The last save wins. */
+/**
+ * A variant of {@link MteSwapTags} that saves a page's tags earlier: when reclaim unmaps the page
+ * ({@code arch_unmap_one}), not when it writes the page to swap. A page with several PTEs is saved once for each, and
+ * every save replaces the previous one.
+ */
 public class MteSaveAtUnmap extends MteSwapTags {
+    /** Whether every zeroed page also gets zero tags and {@code PG_mte_tagged}, even outside {@code VM_MTE} VMAs. */
     private final boolean scrub;
 
     /** Zeroes tags only for {@code VM_MTE} VMAs, as arm64 does. */
     public MteSaveAtUnmap() {
-        this(false);
+        this(/* scrub= */ false);
     }
 
     /** @param scrub whether every zeroed page gets zero tags, even outside tagged VMAs */
@@ -22,9 +27,12 @@ public class MteSaveAtUnmap extends MteSwapTags {
         this(scrub, MapTagStore::new);
     }
 
-    /** @param maker creates the store for saved tags, which here allocates in atomic context */
-    public MteSaveAtUnmap(boolean scrub, IntFunction<? extends SavedTagStore> maker) {
-        super(maker);
+    /**
+     * @param storeFactory creates the store for saved tags, given the size in bytes of a page's tags. This class saves
+     *     under the page table lock, so the store allocates in atomic context
+     */
+    public MteSaveAtUnmap(boolean scrub, IntFunction<? extends SavedTagStore> storeFactory) {
+        super(storeFactory);
         this.scrub = scrub;
     }
 
@@ -43,11 +51,15 @@ public class MteSaveAtUnmap extends MteSwapTags {
         return true;
     }
 
+    /**
+     * Whether the checker may make the save for this PTE fail. With {@link #scrub}, only if the PTE has MTE enabled.
+     */
     @Override
     public boolean savesForPte(long oldPte, @PfnNo int pfn) {
         return !scrub || PteCodec.isTagged(oldPte);
     }
 
+    /** Does nothing, because the tags were saved before the page is written. */
     @Override
     public boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
         return true;
@@ -59,6 +71,7 @@ public class MteSaveAtUnmap extends MteSwapTags {
         return !env().tagged(pfn) || save(pfn, slot);
     }
 
+    /** Saves the page's tags by slot. An untagged page has nothing to save, which counts as success. */
     @Override
     public boolean unmapOne(int mm, @VpnNo int va, long oldPte, @PfnNo int pfn, @SlotNo int slot) {
         return !env().tagged(pfn) || save(pfn, slot);

@@ -8,13 +8,14 @@ import dev.pagetwin.spec.id.SlotNo;
 import java.util.function.Consumer;
 
 /**
- * {@link MteSwapTags} with a memory limit, above which saved tags spill to a file, as suggested in review of the first
- * MTE swap patch series. Restore cannot do I/O, so saved tags are prefetched when the slot is read and stay in memory
- * while it has {@code SWAP_HAS_CACHE}. A page that never left the swap cache still has {@code PG_mte_tagged} and needs
- * no restore.
+ * A variant of {@link MteSwapTags} that limits the memory for the saved tags of swapped pages. Above the limit, saved
+ * tags spill to a file. A reviewer of the first MTE swap patch series suggested it.
+ *
+ * <p>{@link #swapRestore} must not do I/O. So when the kernel reads a slot from swap, this class prefetches the slot's
+ * tags into memory, with {@link #stage}. They must stay there as long as the slot has {@code SWAP_HAS_CACHE}.
  *
  * <p>Nothing tells this class when a slot loses {@code SWAP_HAS_CACHE}. So every few slot reads it scans the prefetched
- * tags, and releases those that are no longer needed.
+ * slots, with {@link #unstage}, and releases the tags of those that have lost the flag.
  */
 public class MteSpilled extends MteSwapTags {
     private static final int MIN_READS_BETWEEN_SCANS = 8;
@@ -22,8 +23,8 @@ public class MteSpilled extends MteSwapTags {
     /** Slot reads until the next scan for unneeded prefetched tags. */
     private int readsLeft = MIN_READS_BETWEEN_SCANS;
 
-    /** The prefetched tags that were still needed at the last scan. */
-    private int needed;
+    /** The number of slots whose tags stayed prefetched after the last scan. */
+    private int keptAtLastScan;
 
     /** Keeps one page's saved tags in memory. */
     public MteSpilled() {
@@ -37,31 +38,35 @@ public class MteSpilled extends MteSwapTags {
 
     @Override
     public void swapSlotRead(@SlotNo int slot) {
-        if (--readsLeft == 0) {
+        readsLeft--;
+        if (readsLeft == 0) {
             releaseUnneededPrefetches();
         }
         stage(slot);
     }
 
     private void releaseUnneededPrefetches() {
-        needed = unstage();
-        readsLeft = MIN_READS_BETWEEN_SCANS + needed;
+        keptAtLastScan = unstage();
+        readsLeft = MIN_READS_BETWEEN_SCANS + keptAtLastScan;
     }
 
     /**
-     * Also reports prefetched tags that pile up. They do not count towards the memory limit, so only the scans bound
-     * them.
+     * Also reports a leak if too many slots are prefetched. Prefetched tags do not count towards the memory limit, so
+     * they would pile up if the scans failed to release them.
      */
     @Override
     public void leakedTags(Consumer<String> report) {
         super.leakedTags(report);
-        // Each read since the last scan may have added one to those that were needed then.
-        int prefetched = tagStore().unstage(key -> true);
-        if (prefetched > MIN_READS_BETWEEN_SCANS + 2 * needed) {
+        // With every key declared needed, unstage() releases nothing and only counts.
+        int prefetched = tagStore().unstage(/* needed= */ key -> true);
+        // Each read since the last scan has prefetched at most one more slot.
+        int maxReadsSinceScan = MIN_READS_BETWEEN_SCANS + keptAtLastScan;
+        if (prefetched > keptAtLastScan + maxReadsSinceScan) {
             report.accept("prefetched tags that no swap-in needs");
         }
     }
 
+    /** Skips a page that never left the swap cache. Its slot was not read or prefetched, but it still has its tags. */
     @Override
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
         if (!env().tagged(pfn)) {
@@ -69,7 +74,7 @@ public class MteSpilled extends MteSwapTags {
         }
     }
 
-    /** Also prefetches the saved tags of every slot with {@code SWAP_HAS_CACHE}. */
+    /** Loads a snapshot of the saved tags, and then prefetches them for every slot with {@code SWAP_HAS_CACHE}. */
     @Override
     public void load(long[] saved) {
         super.load(saved);

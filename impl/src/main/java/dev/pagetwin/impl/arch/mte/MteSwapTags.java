@@ -31,15 +31,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #swapInvalidatePage} removes them when the slot is freed.
  * </ol>
  *
- * <p>This is the reference <em>design</em>, the default implementation of the architecture's hooks. It keeps the tags
- * in a {@link SavedTagStore}. Its subclasses choose another store, or override one protected method, often to plant a
- * bug for the checker to find. {@code env()} gives access to the kernel's pages and slots.
+ * <p>This class is the default implementation of the architecture's hooks. It keeps the tags in a
+ * {@link SavedTagStore}. Its subclasses choose another store, or override one protected method, often to plant a bug
+ * for the checker to find. {@code env()} gives access to the kernel's pages and slots.
  *
- * <p>{@code @Guarantee.By} marks a method on which a promise rests, such as "saving does nothing for an untagged page".
- * While no subclass overrides the method, the kernel's loops over many pages may rely on the promise and skip the call.
+ * <p>{@code @Guarantee.By} promises something about a method, such as "saving does nothing for an untagged page". The
+ * kernel's loops over many pages use the promise to skip calls, unless a subclass overrides the method.
  */
 public class MteSwapTags extends Mte implements UntaggedSlots {
-    /** A key identifies a slot. It has the swap type (the device) in bits 58 to 63, and the swap offset below. */
+    /** A slot's key in the store has the swap type (the device) in bits 58 to 63, and the swap offset below. */
     private static final int TYPE_SHIFT = 58;
 
     /** The snapshot of an empty store. */
@@ -164,11 +164,11 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     }
 
     /**
-     * Ends each prefetch that is no longer needed, which means that its slot lacks {@code SWAP_HAS_CACHE}. Returns the
-     * number of slots whose tags stay prefetched.
+     * Releases the prefetched tags of every slot that no longer has {@code SWAP_HAS_CACHE}. Returns the number of slots
+     * whose tags stay prefetched.
      */
     protected final int unstage() {
-        return tagStore().unstage(key -> {
+        return tagStore().unstage(/* needed= */ key -> {
             // Turn the key back into a slot. The low bits of a key are the offset on the device.
             int offset = (int) key;
             int firstSlotOfDevice = env().geometry().firstSlot(deviceOf(key));

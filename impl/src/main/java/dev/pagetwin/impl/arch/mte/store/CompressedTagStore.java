@@ -3,17 +3,18 @@ package dev.pagetwin.impl.arch.mte.store;
 import java.util.Arrays;
 
 /**
- * Saved tags compressed with {@link TagRuns}. A {@link SlotIndex} maps each key to a long, whose low two bits say where
- * the tags are:
+ * Stores the memory tags of swapped-out pages in compressed form. {@link TagRuns} run-length encodes a page's tags. A
+ * {@link SlotIndex} maps each key (a swap entry) to an <em>index value</em>, a long. The low two bits of that value are
+ * its <em>kind</em>, which says where the encoding is:
  *
  * <ul>
- *   <li>{@link #INLINE}: the encoding has at most 62 bits, and is in the other bits of the long.
+ *   <li>{@link #INLINE}: the encoding has at most 62 bits, and is in the other bits of the index value.
  *   <li>{@link #IN_SLAB}: the encoding is in a slab object of the smallest size class that fits. Bits 2 to 7 give the
  *       size class, and bits 8 and up the object's number.
  * </ul>
  *
- * <p>If no size class smaller than the raw tags can hold the encoding, the raw tags are stored instead, in an extra
- * size class. So the cost never exceeds the raw tags plus the long.
+ * <p>If compression would save no space, the <em>raw</em> (uncompressed) tags are stored instead, in a slab of their
+ * own. So a page never costs more than its raw tags plus the index value.
  */
 public final class CompressedTagStore implements SavedTagStore {
     /** The object sizes of the slab size classes, in bytes. */
@@ -28,26 +29,27 @@ public final class CompressedTagStore implements SavedTagStore {
     private static final int IN_SLAB = 2;
 
     private final int tagBytes;
-    private final TagRuns runs;
+    private final TagRuns codec;
 
     /** A slab for each size class that is smaller than the raw tags. */
     private final Slab[] classes;
 
+    /** The slab for raw tags. Its size class is {@code classes.length}. */
     private final Slab raw;
     private final SlotIndex index = new SlotIndex();
 
     /** The number of encodings that are stored inline. */
     private int inlined;
 
-    /** @param tagBytes the size of a page's packed tags */
+    /** @param tagBytes the size of a page's raw tags, which are packed two to a byte */
     public CompressedTagStore(int tagBytes) {
         this(tagBytes, new TagRuns(2 * tagBytes));
     }
 
-    /** Uses a custom codec, sized for two granules per byte. */
-    public CompressedTagStore(int tagBytes, TagRuns runs) {
+    /** @param codec a codec for pages of {@code 2 * tagBytes} tags */
+    public CompressedTagStore(int tagBytes, TagRuns codec) {
         this.tagBytes = tagBytes;
-        this.runs = runs;
+        this.codec = codec;
         this.classes = Arrays.stream(SIZES)
                 .filter(size -> size < tagBytes)
                 .mapToObj(Slab::new)
@@ -57,7 +59,8 @@ public final class CompressedTagStore implements SavedTagStore {
 
     @Override
     public boolean put(long key, byte[] packed) {
-        int bits = runs.measure(packed);
+        // measure() returns the size of the encoding. The codec remembers the tags, for inline() or write() to encode.
+        int bits = codec.measure(packed);
         long value = bits <= INLINE_BITS ? storeInline() : storeInSlab(packed, bits);
         long oldValue = index.put(key, value);
         release(oldValue);
@@ -67,10 +70,14 @@ public final class CompressedTagStore implements SavedTagStore {
     /** Returns the index value that holds the encoding of the tags that were just measured. */
     private long storeInline() {
         inlined++;
-        return (runs.inline() << KIND_BITS) | INLINE;
+        return (codec.inline() << KIND_BITS) | INLINE;
     }
 
-    /** Stores the tags that were just measured, at {@code bits} bits, in a slab object. Returns the index value. */
+    /**
+     * Stores the tags that were just measured in a slab object, and returns the index value.
+     *
+     * @param bits the size of their encoding
+     */
     private long storeInSlab(byte[] packed, int bits) {
         int size = (bits + Byte.SIZE - 1) / Byte.SIZE;
         // Find the smallest class that fits. If none does, sizeClass ends at classes.length, which means "raw".
@@ -85,7 +92,7 @@ public final class CompressedTagStore implements SavedTagStore {
         if (slab == raw) {
             System.arraycopy(packed, 0, chunk, begin, tagBytes);
         } else {
-            runs.write(chunk, begin);
+            codec.write(chunk, begin);
             // The decoder takes the last set bit for the end, so the rest of the object must be zero.
             Arrays.fill(chunk, begin + size, begin + slab.objectBytes(), (byte) 0);
         }
@@ -127,7 +134,7 @@ public final class CompressedTagStore implements SavedTagStore {
             return false;
         }
         if ((value & KIND_MASK) == INLINE) {
-            runs.decode(value >>> KIND_BITS, packedOut);
+            codec.decode(value >>> KIND_BITS, packedOut);
             return true;
         }
         Slab slab = slabOf(value);
@@ -135,7 +142,7 @@ public final class CompressedTagStore implements SavedTagStore {
         if (slab == raw) {
             System.arraycopy(slab.chunk(object), slab.at(object), packedOut, 0, tagBytes);
         } else {
-            runs.decode(slab.chunk(object), slab.at(object), slab.objectBytes(), packedOut);
+            codec.decode(slab.chunk(object), slab.at(object), slab.objectBytes(), packedOut);
         }
         return true;
     }

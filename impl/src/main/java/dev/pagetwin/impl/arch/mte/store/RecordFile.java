@@ -9,13 +9,17 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A private temporary file of fixed-size records, created on the first write. */
+/**
+ * The temporary file to which {@link SpillingTagStore} spills the tags of swapped-out pages. The file is an array of
+ * <em>records</em>, each with the tags of one page. It is created on the first write, and deleted when closed.
+ */
 public class RecordFile implements Closeable {
     private final int tagBytes;
     private final ByteBuffer buffer;
+    /** Null until the file is first used, and after {@link #close}. */
     private @Nullable FileChannel channel;
 
-    /** @param tagBytes the size of a page's packed tags */
+    /** @param tagBytes the size of a record: a page's tags, at two to a byte */
     public RecordFile(int tagBytes) {
         this.tagBytes = tagBytes;
         this.buffer = ByteBuffer.allocateDirect(tagBytes);
@@ -24,7 +28,7 @@ public class RecordFile implements Closeable {
     private FileChannel channel() throws IOException {
         FileChannel open = channel;
         if (open == null) {
-            Path path = Files.createTempFile("pagetwin-tags", null);
+            Path path = Files.createTempFile("pagetwin-tags", /* suffix= */ null);
             open = FileChannel.open(
                     path, StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE);
             channel = open;

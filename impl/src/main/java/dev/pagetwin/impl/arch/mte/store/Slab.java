@@ -7,14 +7,19 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A slab allocator for objects of one size. An object is identified by a number. Its bytes lie in the array
- * {@link #chunk}, from the offset {@link #at}. A chunk has at most 8 KiB, unless a single object is larger. The LIFO
- * free list is linked through the first four bytes of each free object. Only {@link #clear} releases chunks.
+ * A slab allocator for objects of one size. The objects lie in byte arrays called <em>chunks</em>. A chunk has at most
+ * 8 KiB, unless a single object is larger. Only {@link #clear} releases chunks.
+ *
+ * <p>An object is identified by a number. Its bytes are in the array {@code chunk(object)}, from the offset
+ * {@code at(object)}. For example, a chunk holds 64 objects of 128 bytes, so object 65 is in chunk 1 at offset 128.
+ *
+ * <p>Freed objects form a LIFO list. The first four bytes of a free object hold the number of the next free object.
  */
 final class Slab {
     private static final int CHUNK_BYTES = 8192;
     private static final int NONE = -1;
-    private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
+    /** Reads and writes a link of the free list, an int, at any offset of a chunk. */
+    private static final VarHandle LINK = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
     private final int objectBytes;
 
@@ -30,7 +35,7 @@ final class Slab {
     private int chunkCount;
 
     /** The first object of the free list, or {@link #NONE}. */
-    private int free = NONE;
+    private int firstFree = NONE;
 
     /** The lowest object that was never handed out. */
     private int firstUnused;
@@ -38,15 +43,16 @@ final class Slab {
     Slab(int objectBytes) {
         this.objectBytes = objectBytes;
         this.stride = Math.max(objectBytes, Integer.BYTES);
-        // The number of objects that fit in a chunk, rounded down to a power of two.
-        this.objectsPerChunkLog2 = 31 - Integer.numberOfLeadingZeros(Math.max(1, CHUNK_BYTES / stride));
+        int objectsThatFit = Math.max(1, CHUNK_BYTES / stride);
+        // log2, rounded down: a chunk holds a power of two of objects.
+        this.objectsPerChunkLog2 = 31 - Integer.numberOfLeadingZeros(objectsThatFit);
     }
 
     /** Allocates an object and returns its number. */
     int allocate() {
-        if (free != NONE) {
-            int object = free;
-            free = nextFree(object);
+        if (firstFree != NONE) {
+            int object = firstFree;
+            firstFree = nextFree(object);
             return object;
         }
         int capacity = chunkCount << objectsPerChunkLog2;
@@ -57,7 +63,7 @@ final class Slab {
     }
 
     private int nextFree(int object) {
-        return (int) INT.get(chunk(object), at(object));
+        return (int) LINK.get(chunk(object), at(object));
     }
 
     private void grow() {
@@ -70,8 +76,8 @@ final class Slab {
 
     /** Frees an object. */
     void free(int object) {
-        INT.set(chunk(object), at(object), free);
-        free = object;
+        LINK.set(chunk(object), at(object), firstFree);
+        firstFree = object;
     }
 
     /** The chunk that contains the object. */
@@ -96,7 +102,7 @@ final class Slab {
     void clear() {
         chunks = new byte[0][];
         chunkCount = 0;
-        free = NONE;
+        firstFree = NONE;
         firstUnused = 0;
     }
 
@@ -106,8 +112,11 @@ final class Slab {
      */
     int allocated() {
         int count = firstUnused;
-        for (int object = free; object >= 0 && object < firstUnused && count >= 0; object = nextFree(object)) {
+        int object = firstFree;
+        // The count goes negative only if the list has a cycle.
+        while (object >= 0 && object < firstUnused && count >= 0) {
             count--;
+            object = nextFree(object);
         }
         return count;
     }

@@ -1,15 +1,17 @@
 package dev.pagetwin.impl.arch.mte.store;
 
 /**
- * Uncompressed saved tags in a dedicated slab, with no Java object per page. The index holds the slab object number
- * plus 1.
+ * Stores the memory tags of swapped-out pages, uncompressed, in a {@link Slab}. This avoids a Java object for each
+ * page. The tags of a page fill one slab object, and are looked up by a <em>key</em>, the page's swap entry.
  */
 public class SlabTagStore implements SavedTagStore {
     private final int tagBytes;
     private final Slab slab;
+
+    /** Maps each key to the number of its slab object plus 1, because the index returns 0 for an absent key. */
     private final SlotIndex index = new SlotIndex();
 
-    /** @param tagBytes the size of a page's packed tags */
+    /** @param tagBytes the size of a page's tags, which are packed two to a byte */
     public SlabTagStore(int tagBytes) {
         this.tagBytes = tagBytes;
         this.slab = new Slab(tagBytes);
@@ -26,10 +28,12 @@ public class SlabTagStore implements SavedTagStore {
         return true;
     }
 
+    /** The number of the slab object that has the key's tags, or -1 if there is none. */
     private int object(long key) {
         return (int) index.get(key) - 1;
     }
 
+    /** The number of consecutive keys, from {@code key} on, that are known to have no tags. */
     @Override
     public int absent(long key) {
         return index.absent(key);

@@ -4,21 +4,23 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A sparse map from a swap entry (the <em>key</em>) to a long, with default 0. As in an XArray, 64 adjacent keys share
- * a <em>node</em>, an array of their values. So a value costs about 8 bytes if its node is full, and 540 bytes if it is
- * alone in its node.
+ * A sparse map from a swap entry (the <em>key</em>) to a long. An absent key has the value 0. As in an XArray, 64
+ * adjacent keys share a <em>node</em>, an array of their values. So a value costs about 8 bytes if its node is full,
+ * and 540 bytes if it is alone in its node.
  *
- * <p>From its high bits to its low, a key gives the swap device, the node's number on that device, and the position in
- * the node. Each device has a table of nodes, which grows by 12 bytes for 64 slots. Beside each node is a bitmap of the
- * keys that are present, which answers most misses without reading the node. {@code SlotIndexTest} compares this class
- * with a plain map.
+ * <p>Bits 58 to 63 of a key give the swap device, bits 6 to 57 the node's number on that device, and bits 0 to 5 the
+ * position in the node. For example, swap offset 130 is at position 2 of node 2.
+ *
+ * <p>Each device has a table with a reference and a bitmap for each node, together 12 bytes. The bitmap says which of
+ * the node's keys are present, so most lookups of an absent key need not read the node. {@code SlotIndexTest} compares
+ * this class with a plain map.
  */
 final class SlotIndex {
     private static final int NODE_SHIFT = 6;
     private static final int NODE_SIZE = 1 << NODE_SHIFT;
     private static final int NODE_MASK = NODE_SIZE - 1;
 
-    /** A key is a swap type and a swap offset. */
+    /** A key has the swap device (Linux's swap type) above this many bits of swap offset. */
     private static final int DEVICE_SHIFT = 58;
 
     private static final int DEVICES = 1 << (Long.SIZE - DEVICE_SHIFT);
@@ -26,15 +28,18 @@ final class SlotIndex {
 
     private static final int INITIAL_NODES = 16;
 
+    /** The table of each swap device, or null if nothing was stored for it yet. */
     private @Nullable Table[] tables = new Table[DEVICES];
+
     private int size;
     private int nodes;
 
-    /** The nodes of one swap device, with their presence bitmaps. */
+    /** The bitmaps and nodes of one swap device, by node number. A node without keys is null. */
     private static final class Table {
         private long[] present = new long[INITIAL_NODES];
         private long[] @Nullable [] nodes = new long[INITIAL_NODES][];
 
+        /** Makes room for the node with this number. */
         void grow(int number) {
             // The smallest power of two above this node number.
             int length = Integer.highestOneBit(number) << 1;
@@ -63,7 +68,6 @@ final class SlotIndex {
     }
 
     long get(long key) {
-
         Table table = tables[device(key)];
         int number = nodeNumber(key);
         if (table == null || number >= table.present.length || (table.present[number] & bit(key)) == 0) {
@@ -136,7 +140,6 @@ final class SlotIndex {
 
     void clear() {
         tables = new Table[DEVICES];
-
         size = 0;
         nodes = 0;
     }

@@ -15,7 +15,8 @@ import org.eclipse.collections.impl.set.mutable.primitive.LongHashSet;
  * #stage}, which prefetches the record. The record then stays in memory until {@link #unstage} ends the prefetch.
  *
  * <p>{@link #index} maps each key to a long that holds a <em>kind</em> in its low two bits, and a <em>position</em>
- * above them. The kind says where the record is, and what the position means.
+ * above them. The kind says whether the record is in memory, in the file or in both. The position is the record's place
+ * in the file or, if it has not spilled yet, in the queue of records that will spill.
  *
  * <p>For example, with a limit of 2 records:
  *
@@ -27,8 +28,8 @@ import org.eclipse.collections.impl.set.mutable.primitive.LongHashSet;
  * unstage A    B C        A            IN_FILE
  * </pre>
  *
- * <p>A write error fails the save and loses nothing. A read error would amount to a failed swap read, which the model
- * does not have, so it throws {@link UncheckedIOException}.
+ * <p>After a write error, {@link #put} returns false and loses no record. A read error would have to fail the swap-in,
+ * but the model has no failing swap reads. So a read error throws {@link UncheckedIOException}.
  */
 public final class SpillingTagStore implements SavedTagStore {
     private static final int KIND_BITS = 2;
@@ -65,7 +66,7 @@ public final class SpillingTagStore implements SavedTagStore {
     private final SlotIndex index = new SlotIndex();
 
     /** The keys of kind {@link #IN_MEMORY}, oldest first. */
-    private final SaveOrder spillQueue = new SaveOrder();
+    private final SpillQueue spillQueue = new SpillQueue();
 
     /** The positions in the file that were freed and can be reused. */
     private final LongArrayList holes = new LongArrayList();
@@ -188,7 +189,7 @@ public final class SpillingTagStore implements SavedTagStore {
         freePosition(oldValue);
     }
 
-    /** Frees the queue or file position in an index value. */
+    /** Frees the place in the queue or in the file to which an index value points. */
     private void freePosition(long value) {
         if (kind(value) == IN_MEMORY) {
             spillQueue.remove(position(value));
@@ -318,7 +319,7 @@ public final class SpillingTagStore implements SavedTagStore {
      * the next position, and positions grow without wrapping around. A key that is removed from the middle leaves a
      * gap, so that the other keys keep their positions.
      */
-    private static final class SaveOrder {
+    private static final class SpillQueue {
         private static final long GAP = -1;
         private static final int INITIAL_CAPACITY = 16;
 
