@@ -18,21 +18,25 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * Checks the arithmetic of the dynamic tag storage patch series. The MTE tags of a <em>region</em> of data pages live
- * in tag storage pages, each of which covers {@link Region#RATIO} data pages. Tag storage is reserved in
- * <em>blocks</em> of one or more such pages.
+ * Checks the arithmetic of the arm64 patch series for dynamic tag storage. That series lends the RAM that holds MTE
+ * tags to programs, and reserves it again when a tagged page needs it.
+ *
+ * <p>A <em>region</em> is a range of data pages, with the <em>tag storage pages</em> that hold their tags. Each tag
+ * storage page covers 32 data pages ({@link Region#RATIO}). Tag storage is reserved in <em>blocks</em> of one or more
+ * such pages.
  *
  * <p>When 2^order data pages are allocated, the kernel computes the range of blocks to reserve. Each version of the
  * series has its own {@link Formula} for that. This class compares what each formula reserves with what is really
- * needed: for a few single allocations ({@link #questions}), and for all orders and positions ({@link #grid}).
+ * needed: for a few single allocations ({@link #questions}), and in a table for all orders and positions ({@link
+ * #grid}).
  */
 public final class BlockReservation {
-    /** The name on the command line. */
+    /** The name of this check on the command line. */
     public static final String NAME = "tag-storage";
 
     /**
-     * The formulas of version 2 of the series, of the fix that was suggested in a reply during its review, of version
-     * 3, and of pagetwin's own implementation.
+     * The formulas to compare. "v2" and "v3" are versions of the series. "reply" is the fix that was suggested in the
+     * review of v2. "ours" is pagetwin's own implementation.
      */
     public static final List<Formula> FORMULAS = List.of(
             new Formula("v2", RfcBlockRange.V2::new),
@@ -40,15 +44,16 @@ public final class BlockReservation {
             new Formula("v3", RfcBlockRange.V3::new),
             new Formula("ours", BlockRange::new));
 
-    /** The block sizes of the grid, in tag storage pages. */
+    /** The block sizes that {@link #grid} tries for a region at PFN 0, in tag storage pages. */
     private static final List<Integer> BLOCK_SIZES = List.of(1, 2, 3, 4, 8, 16, 32);
 
+    /** The block sizes that {@link #grid} tries for a region at {@link #UNALIGNED_START}. */
     private static final List<Integer> BLOCK_SIZES_OF_UNALIGNED_REGION = List.of(1, 2, 3);
 
-    /** The first PFN of a region that starts in the middle of what one tag storage page would cover. */
+    /** A first PFN for a region that is not a multiple of 32, the number of data pages per tag storage page. */
     private static final int UNALIGNED_START = Region.RATIO / 2;
 
-    /** The grid has the orders 0 to 10. */
+    /** {@link #grid} tries the orders 0 to 10. */
     private static final int ORDERS = 11;
 
     private BlockReservation() {}
@@ -59,21 +64,24 @@ public final class BlockReservation {
      * @param rangeFactory creates the object that computes the formula for a region
      */
     public record Formula(String name, Function<TagRegion, BlockRange> rangeFactory) {
-        /** Applies the formula to a tag storage region. */
+        /** The object that computes this formula for a region. */
         public BlockRange rangeIn(Region region) {
+            // Reference.region() converts the specification's Region into the implementation's TagRegion.
             return rangeFactory.apply(Reference.region(region));
         }
 
-        /** Compares the blocks reserved for these pages with the blocks needed. */
-        public Reserved reserved(Region region, int first, int pages) {
+        /** Compares the blocks that this formula reserves for an allocation with the blocks that it needs. */
+        public Reserved reserved(Region region, int firstPfn, int pages) {
             BlockRange range = rangeIn(region);
             Set<Integer> reserved = new HashSet<>();
             // The formula gives the number of the first block and a count. start() turns a block number into a PFN.
-            for (int i = 0; i < range.count(first, pages); i++) {
-                reserved.add(range.start(range.first(first) + i));
+            for (int i = 0; i < range.count(firstPfn, pages); i++) {
+                int blockNumber = range.first(firstPfn) + i;
+                reserved.add(range.start(blockNumber));
             }
             // Blocks.of() is the specification's answer: the blocks that are really needed.
-            Set<Integer> needed = new HashSet<>(Blocks.of(region, first, pages).starts());
+            Set<Integer> needed =
+                    new HashSet<>(Blocks.of(region, firstPfn, pages).starts());
             Set<Integer> missing = new HashSet<>(needed);
             Set<Integer> surplus = new HashSet<>(reserved);
             surplus.removeAll(needed);
@@ -124,7 +132,7 @@ public final class BlockReservation {
             return formula.reserved(region(), firstPfn, pages());
         }
 
-        /** How many pages are reserved beyond the region's end. */
+        /** How many of the pages that a formula reserves lie beyond the end of the region's tag storage. */
         public int pagesPastEnd(Formula formula) {
             Region region = region();
             BlockRange range = formula.rangeIn(region);
@@ -136,15 +144,18 @@ public final class BlockReservation {
     }
 
     /**
-     * One row of the comparison table.
+     * One row of {@link #grid}. It stands for the allocations of one order that give the same result.
      *
-     * @param regionStart the region's first data PFN; only its offset within the span of one tag page matters
+     * <p>The result can depend on an allocation's <em>position</em>: which page of a block holds the tags of the
+     * allocation's first page. With blocks of 2 pages and a region at PFN 0, an allocation at PFN 0 has position 0, at
+     * PFN 32 position 1, and at PFN 64 position 0 again.
+     *
+     * @param regionStart the region's first data PFN
      * @param pagesPerBlock the tag storage pages in a block
-     * @param positions the positions that give this result. A position is the index, within its block, of the tag
-     *     storage page that covers the allocation's first page
+     * @param positions the positions that give this result
      * @param holdsAtEveryPosition whether all positions give this result
      * @param neededBlocks the number of blocks that are really needed
-     * @param reserved the reservation made by each formula
+     * @param reserved the reservation made by each of the {@link #FORMULAS}
      */
     public record Row(
             int regionStart,
@@ -198,24 +209,31 @@ public final class BlockReservation {
                         /* firstPfn= */ 512));
     }
 
-    /** Results for every order and aligned folio position, with several block sizes. */
+    /** The table of results for every order and every position of an allocation, with several block sizes. */
     public static List<Row> grid() {
         List<Row> rows = new ArrayList<>();
-        BLOCK_SIZES.forEach(block -> rows.addAll(rows(/* start= */ 0, block)));
-        BLOCK_SIZES_OF_UNALIGNED_REGION.forEach(block -> rows.addAll(rows(UNALIGNED_START, block)));
+        BLOCK_SIZES.forEach(size -> rows.addAll(rows(/* regionStart= */ 0, size)));
+        BLOCK_SIZES_OF_UNALIGNED_REGION.forEach(size -> rows.addAll(rows(UNALIGNED_START, size)));
         return rows;
     }
 
     /** The rows for one region start and block size: for each order, one row for each distinct outcome. */
-    private static List<Row> rows(int start, int block) {
+    private static List<Row> rows(int regionStart, int pagesPerBlock) {
         List<Row> rows = new ArrayList<>();
         for (int order = 0; order < ORDERS; order++) {
-            Map<Outcome, SortedSet<Integer>> outcomes = outcomesByPosition(start, block, order);
+            Map<Outcome, SortedSet<Integer>> outcomes = positionsByOutcome(regionStart, pagesPerBlock, order);
             for (Map.Entry<Outcome, SortedSet<Integer>> entry : outcomes.entrySet()) {
                 Outcome outcome = entry.getKey();
                 List<Integer> positions = List.copyOf(entry.getValue());
                 boolean everywhere = outcomes.size() == 1;
-                rows.add(new Row(start, block, order, positions, everywhere, outcome.needed(), outcome.reserved()));
+                rows.add(new Row(
+                        regionStart,
+                        pagesPerBlock,
+                        order,
+                        positions,
+                        everywhere,
+                        outcome.needed(),
+                        outcome.reserved()));
             }
         }
         rows.sort(Comparator.comparing(Row::order)
@@ -224,43 +242,47 @@ public final class BlockReservation {
     }
 
     /**
-     * Tries an allocation of this order at every aligned position. Returns each distinct outcome, with the positions
-     * that give it. A position is given as the index, within its block, of the tag storage page that covers the first
-     * page.
+     * Tries the naturally aligned allocations of this order. Returns each distinct outcome, with the positions that
+     * give it. {@link Row} explains positions.
      */
-    private static Map<Outcome, SortedSet<Integer>> outcomesByPosition(int start, int block, int order) {
+    private static Map<Outcome, SortedSet<Integer>> positionsByOutcome(int regionStart, int pagesPerBlock, int order) {
         int pages = 1 << order;
-        int dataPagesPerBlock = Region.RATIO * block;
-        // Only the offset of an allocation within its block's data pages matters. There are dataPagesPerBlock offsets,
-        // so that many consecutive allocations meet every offset that can occur. One more allows for rounding up.
-        int end = start + pages + pages * dataPagesPerBlock;
-        Region region = region(start, end + pages - start, block);
+        int dataPagesPerBlock = Region.RATIO * pagesPerBlock;
+        // An outcome depends only on the allocation's offset among the data pages that one block covers. These offsets
+        // repeat after at most dataPagesPerBlock consecutive allocations, so it is enough to try that many. The room
+        // for one more allocation makes up for aligning the first.
+        int end = regionStart + pages + pages * dataPagesPerBlock;
+        // The region must also contain the last allocation, which may begin just before "end".
+        int regionPages = end + pages - regionStart;
+        Region region = region(regionStart, regionPages, pagesPerBlock);
         Map<Outcome, SortedSet<Integer>> outcomes = new LinkedHashMap<>();
-        Set<Integer> seen = new HashSet<>();
+        Set<Integer> seenOffsets = new HashSet<>();
         // Round the start up to a multiple of the allocation's size.
-        int firstAligned = (start + pages - 1) / pages * pages;
+        int firstAligned = (regionStart + pages - 1) / pages * pages;
         for (int first = firstAligned; first < end; first += pages) {
-            int offset = (first - start) % dataPagesPerBlock;
-            if (seen.add(offset)) {
+            int offset = (first - regionStart) % dataPagesPerBlock;
+            boolean isNewOffset = seenOffsets.add(offset);
+            if (isNewOffset) {
                 int firstPfn = first;
                 Outcome outcome = new Outcome(
                         Blocks.of(region, first, pages).count(),
                         FORMULAS.stream()
                                 .map(formula -> formula.reserved(region, firstPfn, pages))
                                 .toList());
-                outcomes.computeIfAbsent(outcome, key -> new TreeSet<>()).add(offset / Region.RATIO);
+                int position = offset / Region.RATIO;
+                outcomes.computeIfAbsent(outcome, key -> new TreeSet<>()).add(position);
             }
         }
         return outcomes;
     }
 
-    /** A region of data pages followed by just enough tag blocks. */
-    private static Region region(int start, int pages, int block) {
-        int dataPagesPerBlock = Region.RATIO * block;
+    /** A region of data pages, followed by just enough blocks of tag storage. */
+    private static Region region(int start, int pages, int pagesPerBlock) {
+        int dataPagesPerBlock = Region.RATIO * pagesPerBlock;
         // Round up.
         int blocks = (pages + dataPagesPerBlock - 1) / dataPagesPerBlock;
         int tagStart = start + pages;
-        int tagPages = blocks * block;
-        return new Region(start, pages, tagStart, tagPages, block, Region.RATIO);
+        int tagPages = blocks * pagesPerBlock;
+        return new Region(start, pages, tagStart, tagPages, pagesPerBlock, Region.RATIO);
     }
 }

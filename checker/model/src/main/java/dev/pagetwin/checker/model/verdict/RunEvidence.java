@@ -6,14 +6,22 @@ import java.util.StringJoiner;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What one run of steps has shown, whether they come from a file, a random search or a JUnit test. The <em>cleanup</em>
- * is the steps that the checker adds at the end of a run, to finish all calls, read every page back and free it.
+ * What one run of steps has shown. The steps come from a file, a random search or a JUnit test. {@link ModelVerdicts}
+ * turns this evidence into a verdict, such as PASS or FAIL. In each record, {@code test} is the name in reports, and
+ * {@code message} says in one line what was observed.
+ *
+ * <p>The <em>cleanup</em> is the steps that pagetwin adds at the end of a run, to finish all system calls, read every
+ * page back and free it.
  */
 public sealed interface RunEvidence extends ModelEvidence {
-    /** A step has failed. It may be one of the cleanup. */
+    /** The code under test has disagreed with the specification, in a step of the run or of its cleanup. */
     record Diverged(String test, String message) implements RunEvidence {}
 
-    /** A failure that a baseline or the unpatched code has too, and past which the search has gone on. */
+    /**
+     * A failure that is already known, and so does not stop the search. Either the user's file of accepted failures
+     * ({@code --baseline}) lists it, or it also occurs without the user's patch. The message is the failure's
+     * signature, the line of text that identifies it across runs.
+     */
     record KnownFailure(String test, String message) implements RunEvidence {
         @Override
         public TestResult addDetails(TestResult result) {
@@ -22,14 +30,16 @@ public sealed interface RunEvidence extends ModelEvidence {
     }
 
     /**
-     * Every step has passed, and so has the cleanup.
+     * Every step has agreed with the specification, and so has the cleanup. A hand-written file of steps can still have
+     * a problem. Each of its lines is a step, and may end in an expected result, such as {@code = ok}.
      *
-     * @param wrongResult describes a line of a step file that has not given its expected result, or is null
-     * @param withoutEffect describes each line that the kernel has passed over
+     * @param wrongResult describes a line that has not given its expected result; null if there is none
+     * @param withoutEffect describes each line that has changed nothing and states no expected result
+     * @param notes further remarks, for the message of a run without such problems
      */
     record Agreed(String test, @Nullable String wrongResult, List<String> withoutEffect, List<String> notes)
             implements RunEvidence {
-        /** Steps that come without expectations of their own. */
+        /** For steps that state no expected results. */
         public Agreed(String test) {
             this(test, null, List.of(), List.of());
         }
@@ -48,15 +58,23 @@ public sealed interface RunEvidence extends ModelEvidence {
         }
     }
 
-    /** The steps or calls do not test this design. */
+    /** The test was skipped, because it does not apply to the code under test. */
     record Inapplicable(String test, String message) implements RunEvidence {}
 
     /** A file could not be read or written, or its steps are not possible. */
     record UnusableFile(String test, String message) implements RunEvidence {}
 
-    /** A counterexample has run on the bug that it was recorded with. */
+    /**
+     * A counterexample file was replayed on the faulty implementation that it was recorded with.
+     *
+     * @param reproduces whether the recorded failure has occurred again
+     */
     record RecordedFailure(String test, boolean reproduces, String message) implements RunEvidence {}
 
-    /** Shrinking has ended, at its goal or before. */
+    /**
+     * The shrinker has tried to shorten a counterexample.
+     *
+     * @param finished false if the shrinker was interrupted, or has hit a limit
+     */
     record Shrunk(String test, boolean finished, String message) implements RunEvidence {}
 }

@@ -16,19 +16,21 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Chooses a step among candidates, and the free frames or swap slots for it. This is the base of {@link KernelGoals}.
+ * Chooses the next step of a test among candidates, and the free page frames or swap slots that the step needs. The
+ * subclass {@link KernelGoals} uses these methods to carry out tasks of several steps, such as a swap-out.
  *
- * <p>A candidate such as {@code new SwapIn.Lookup(mm, va)} only describes a step, and runs nothing. A step is
- * <em>possible</em> if the specification accepts it in the state {@code m}, and the user allows its operation.
+ * <p>A candidate is an {@link Op}, such as {@code new SwapIn.Lookup(mm, va)}. It only describes a step, and runs
+ * nothing. A step is <em>possible</em> if the specification accepts it in the state {@code m}, and the user has not
+ * excluded that kind of step from the test.
  *
- * <p>Where the kernel has a choice, this class always chooses the same way. Random tests override the first three
- * methods to vary the choices.
+ * <p>Where the kernel has a choice, this class always chooses the same way. Random tests vary the choices by overriding
+ * {@link #batchesPtes}, {@link #bypassesSwapCache} and {@link #firstMappingProcess}.
  */
 public abstract class StepChooser {
     /** The order of a single page. */
     static final int ORDER_0 = 0;
 
-    /** Accepts the operations that the user allows. */
+    /** Accepts the steps that the user has not excluded. */
     private final Predicate<Op> allowed;
 
     /** Chooses a free page frame whenever a step needs one. */
@@ -43,7 +45,7 @@ public abstract class StepChooser {
         this.slots = slots;
     }
 
-    /** Whether the next step of a call handles the PTEs of a large folio together. */
+    /** Whether a system call in progress handles all PTEs of a large folio in its next step, and not just one. */
     protected boolean batchesPtes() {
         return true;
     }
@@ -53,7 +55,7 @@ public abstract class StepChooser {
         return false;
     }
 
-    /** The index of the process with which a reverse map walk begins. */
+    /** The index of the process with which a reverse map walk begins, from 0 to {@code processes - 1}. */
     protected int firstMappingProcess(int processes) {
         return 0;
     }
@@ -73,7 +75,10 @@ public abstract class StepChooser {
         return op.guard(m) == null;
     }
 
-    /** A goal of a single step: the first of the choices that is possible. */
+    /**
+     * A {@link Goal} is a task that supplies its steps one by one. This goal supplies a single step: the first of the
+     * choices that is possible.
+     */
     protected final Goal goalOfOneStep(Op... choices) {
         Goal goal = m -> firstPossible(m, choices);
         return goal.once();
@@ -88,10 +93,10 @@ public abstract class StepChooser {
         int firstMm = firstMappingProcess(mms.size());
         for (int turn = 0; turn < mms.size(); turn++) {
             MmId mm = mms.get((firstMm + turn) % mms.size());
-            Mm space = m.mm(mm);
+            Mm addressSpace = m.mm(mm);
             for (int index = 0; index < m.bounds().vas(); index++) {
                 Va va = Va.of(index);
-                Pfn page = space.page(va);
+                Pfn page = addressSpace.page(va);
                 boolean refersToFolio = page != null && m.head(page).equals(head);
                 Op op = refersToFolio ? firstPossible(m, step.apply(mm, va)) : null;
                 if (op != null) {
@@ -102,13 +107,16 @@ public abstract class StepChooser {
         return null;
     }
 
-    /** Builds a step with 2^order free frames. Returns null if no frames make it possible. */
+    /**
+     * Finds 2^order free frames, and returns what {@code step} builds from the first of them. Returns null if the step
+     * is not possible with any frames.
+     */
     protected final @Nullable Op withFreeFrames(Machine m, int order, Function<Pfn, Op> step) {
         // The placement works with frame numbers. The lambdas say whether a frame is free, and build the step for it.
         return frames.choose(m, order, pfn -> m.free(Pfn.of(pfn)), pfn -> step.apply(Pfn.of(pfn)), allowed);
     }
 
-    /** Builds a step with 2^order free swap slots. Returns null if no slots make it possible. */
+    /** Like {@link #withFreeFrames}, but finds swap slots. */
     final @Nullable Op withFreeSlots(Machine m, int order, Function<SlotId, Op> step) {
         return slots.choose(
                 m,

@@ -26,18 +26,20 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the next step of a swap-out or a swapoff, for {@link KernelGoals}.
+ * Finds the next step of a swap-out or a swapoff. {@link KernelGoals} asks again after each step, until the work is
+ * done.
  *
- * <p>In the arguments of a step, {@code OK} lets an allocation succeed, and {@code busy = false} means that no other
- * task holds a transient reference to the page.
+ * <p>Each method builds candidate steps, and passes them to a {@link StepChooser}. The chooser returns the first
+ * candidate that is possible in the state {@code m}, or null. In the arguments of a step, {@code OK} lets a memory
+ * allocation succeed, and {@code busy = false} means that no other task holds a transient reference to the page.
  */
 final class SwapSteps {
     private SwapSteps() {}
 
     /**
-     * The next step of swapping a folio out, or null. The folio's lock shows how far the swap-out has got. An unlocked
-     * folio must first be isolated. After that, a shmem folio has the lock {@code PAGEOUT}, and an anonymous folio has
-     * the lock {@code RECLAIM}.
+     * The next step of swapping a folio out, or null. The swap-out begins by isolating the folio, which locks it. The
+     * model records who holds a folio's lock: {@code PAGEOUT} for the swap-out of a shmem folio, and {@code RECLAIM}
+     * for that of an anonymous folio.
      */
     static @Nullable Op ofSwapOut(StepChooser chooser, Machine m, Pfn head) {
         Folio folio = m.folio(head);
@@ -48,7 +50,7 @@ final class SwapSteps {
                     : chooser.withFreeSlots(m, ORDER_0, slot -> new Pageout.Writepage(head, slot, OK));
         }
         if (folio.lock() == FolioLock.RECLAIM) {
-            // Both steps are enabled only once the last PTE is unmapped.
+            // The folio can be written or dropped only after its last PTE is unmapped. Until then, unmap a PTE.
             Op writeOrDrop =
                     folio.dirty() ? new Reclaim.Writeback(head, OK) : new Reclaim.Drop(head, /* busy= */ false);
             Op afterUnmap = chooser.firstPossible(m, writeOrDrop);
@@ -56,13 +58,14 @@ final class SwapSteps {
                     ? afterUnmap
                     : chooser.firstPossibleAtMappings(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
         }
-        // The folio is not isolated yet. A write to swap that is in progress must end first. If no step applies, the
-        // folio is anonymous and not in the swap cache, and needs swap slots.
-        Op isolate = chooser.firstPossible(
+        // The folio is not isolated yet. Isolate it, but first end a write to swap that is in progress.
+        Op endWriteOrIsolate = chooser.firstPossible(
                 m, new Reclaim.EndWriteback(head), new Reclaim.Isolate(head), new Pageout.Isolate(head));
-        return isolate != null
-                ? isolate
-                : chooser.withFreeSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
+        if (endWriteOrIsolate != null) {
+            return endWriteOrIsolate;
+        }
+        // An anonymous folio that is not in the swap cache begins by getting swap slots.
+        return chooser.withFreeSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
     }
 
     /** The next step by which a swapoff brings back the page at an address, or null. */
@@ -70,6 +73,7 @@ final class SwapSteps {
         if (!m.alive(mm)) {
             return null;
         }
+        // Null if the address does not map the shmem file.
         Offset shmemOffset = m.offset(mm, va);
         SlotId slot = KernelGoals.slotAt(m, mm, va);
         if (slot == null) {
@@ -82,7 +86,10 @@ final class SwapSteps {
         return chooser.firstPossible(m, shmemOffset == null ? new Unuse(mm, va) : new Shmem.Unuse(shmemOffset));
     }
 
-    /** The next step that empties a slot of the device in swapoff, or else the step that ends the swapoff, or null. */
+    /**
+     * The next step of a running swapoff, or null. The swapoff first empties each slot of its device, and then takes a
+     * step to finish.
+     */
     static @Nullable Op ofSwapoff(StepChooser chooser, Machine m) {
         for (SlotId slot : m.bounds().slotIds()) {
             boolean needsEmptying = m.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF

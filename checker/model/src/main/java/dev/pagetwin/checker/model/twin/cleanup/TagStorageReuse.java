@@ -17,13 +17,21 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The part of the {@link Cleanup} that stores data in blocks of dynamic tag storage, and frees it again. Such a block
- * of frames holds either the tags of other pages or ordinary data. A design may keep a block reserved for tags although
- * no page uses it, but must release the block when data needs it.
+ * Tests that unused tag storage can hold ordinary data again. This is the last part of the {@link Cleanup}, the steps
+ * that end a test run.
+ *
+ * <p>With <em>dynamic tag storage</em>, the frames that store tags are grouped into blocks. A block holds either the
+ * tags of other pages or ordinary data. The kernel under test may keep a block reserved for tags although no page uses
+ * it, but must release the block when data needs it. So this class stores data in the blocks, and frees it again.
  */
 final class TagStorageReuse {
+    /** The test run to which the steps are added. */
     private final LiveRun run;
+
+    /** Chooses which frames of a block get data. */
     private final KernelGoals goals;
+
+    /** Runs a system call or page fault to its end. */
     private final CallsToCompletion calls;
 
     TagStorageReuse(LiveRun run, KernelGoals goals, CallsToCompletion calls) {
@@ -51,7 +59,8 @@ final class TagStorageReuse {
             if (!isSelected.test(block.firstFrame())) {
                 continue;
             }
-            List<Pfn> frames = goals.framesForData(block.frames()).stream()
+            List<Integer> indicesInBlock = goals.framesForData(block.frameCount());
+            List<Pfn> frames = indicesInBlock.stream()
                     .limit(addressesWithoutVma.size())
                     .map(block.firstFrame()::plus)
                     .toList();
@@ -66,10 +75,11 @@ final class TagStorageReuse {
         temporaryVmas.forEach(va -> calls.make(new Munmap(mm, va, ONE_PAGE)));
     }
 
-    private record StorageBlock(Pfn firstFrame, int frames) {}
+    private record StorageBlock(Pfn firstFrame, int frameCount) {}
 
     private List<StorageBlock> listBlocks() {
         List<StorageBlock> blocks = new ArrayList<>();
+        // The tag storage of a memory region is tagPages() frames from tagStart() on.
         for (Region region : run.machine().bounds().regions()) {
             for (int offset = 0; offset < region.tagPages(); offset += region.blockPages()) {
                 blocks.add(new StorageBlock(Pfn.of(region.tagStart() + offset), region.blockPages()));
@@ -79,14 +89,17 @@ final class TagStorageReuse {
     }
 
     /**
-     * Maps each frame at its address, and then stores to each frame and frees it. The aim is to leave dirty cache lines
-     * in the block, which the design must deal with before the block holds tags again. The store comes just before the
-     * free, in case the design cleans the cache at an allocation or at an earlier free.
+     * Faults each frame in at its address, and then stores to each frame and frees it. The aim is to leave dirty cache
+     * lines in the block. The kernel must clean those lines before the block holds tags again.
+     *
+     * <p>Each store comes just before its frame is freed. An earlier store might leave no dirty line, because the
+     * kernel may clean the cache when it allocates or frees another frame.
      */
     private void storeData(MmId mm, List<Va> addresses, List<Pfn> frames) {
         List<Va> populated = new ArrayList<>();
         for (int i = 0; i < frames.size(); i++) {
-            if (calls.make(new Fault(mm, addresses.get(i), /* write= */ true, frames.get(i)))) {
+            boolean wasAccepted = calls.make(new Fault(mm, addresses.get(i), /* write= */ true, frames.get(i)));
+            if (wasAccepted) {
                 populated.add(addresses.get(i));
             }
         }

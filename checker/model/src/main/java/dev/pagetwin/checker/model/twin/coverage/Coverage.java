@@ -23,11 +23,18 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Coverage of a search: completed, failed and rejected steps per operation, and how often each property's precondition
- * held.
+ * Counts what a search for bugs has exercised. The main counts are:
  *
- * <p>A property is an invariant or a <em>monitor</em>, which is a rule about the hardware events of a step. The
- * <em>design</em> is the scheme for managing memory tags that is under test.
+ * <ul>
+ *   <li>For each operation, such as {@code mmap}: how many of its steps completed, failed with an errno, or were
+ *       rejected by the specification as impossible.
+ *   <li>For each property: how often its precondition held. A property whose precondition never held was not tested. A
+ *       property is an invariant or a <em>monitor</em>, which is a rule about the PTE writes, TLB flushes and other
+ *       hardware events of a step.
+ * </ul>
+ *
+ * <p>The <em>design</em> is the code under test, which manages memory tags. Where the specification leaves a choice, a
+ * design may choose differently from pagetwin's own implementation, the <em>reference</em>.
  */
 public final class Coverage implements RunObserver, Serializable {
     private static final long serialVersionUID = 1L;
@@ -41,15 +48,15 @@ public final class Coverage implements RunObserver, Serializable {
 
     private final RaceCoverage races = new RaceCoverage();
 
-    /** The operations in which the design chose otherwise than the reference implementation. */
+    /** The operations in which the design made another legal choice than the reference. */
     private final TreeSet<String> differing = new TreeSet<>();
 
-    /** The broken monitors that do not fail a step, but only ask for a human's review. */
+    /** The names of the violated monitors that are only warnings: they fail no step, but ask for a human's review. */
     private final TreeSet<String> forReview = new TreeSet<>();
 
     /**
-     * For each "sometimes" condition, whether it has ever held. The design's author declares these conditions as
-     * situations that a search should reach at least once.
+     * The design's author can declare conditions that a search should reach at least once. This map says for each
+     * condition whether it has ever held.
      */
     private final TreeMap<String, Boolean> conditions = new TreeMap<>();
 
@@ -100,7 +107,8 @@ public final class Coverage implements RunObserver, Serializable {
     public void onStep(Machine before, Op op, Result result) {
         steps++;
         Counts counts = counts(Ops.kindOf(op).name());
-        // Finding the activities in progress scans the state, which would slow down a large machine.
+        // Race coverage counts the operations that run while other work is in progress. Finding that work scans the
+        // state, which is too slow on a large machine. A Bulk step, a whole call on many pages, is left out too.
         boolean countsRaces =
                 !(result instanceof Result.Rejected) && !(op instanceof Bulk) && !ModelSize.isLarge(before.bounds());
         if (countsRaces) {
@@ -140,17 +148,17 @@ public final class Coverage implements RunObserver, Serializable {
         forReview.add(monitor);
     }
 
-    /** A note for each broken monitor that only asks for review. */
+    /** A note for the user about each monitor in {@link #forReview()}. */
     public List<String> reviewNotes() {
         return forReview.stream().map(HardwareRules::reviewNote).toList();
     }
 
-    /** The names of the broken rules that only ask for review. */
+    /** The names of the violated monitors that are only warnings. */
     public List<String> forReview() {
         return List.copyOf(forReview);
     }
 
-    /** The operations in which the design chose otherwise than the reference, sorted. */
+    /** The operations in which the design made another legal choice than the reference, sorted. */
     public List<String> differing() {
         return List.copyOf(differing);
     }
@@ -192,7 +200,7 @@ public final class Coverage implements RunObserver, Serializable {
         return races;
     }
 
-    /** Counts of contpte block transitions; empty if no block was ever formed. */
+    /** How often contpte blocks changed in each way; empty if no block was ever formed. */
     public Map<BlockChange, Long> blocks() {
         return blocks;
     }

@@ -12,25 +12,27 @@ import java.util.Locale;
 import java.util.function.Predicate;
 
 /**
- * An in-progress activity that other operations can race with: a multi-step call, a locked folio, writeback, a pending
- * swap slot free, a page pin or swapoff.
+ * An activity that lasts for several steps of the model, so that other operations can race with it. {@link
+ * RaceCoverage} counts which operations have run during which activities. An activity is a system call or page fault (a
+ * {@link Call}), a folio lock, writeback, a swap slot that waits in the slot cache to be freed, a page pin or a
+ * swapoff.
  *
  * @param name the name in reports
  * @param test whether the activity is in progress in a state
  */
 public record InFlight(String name, Predicate<Machine> test) {
-    /** All activities: calls, then folio locks, then the rest. */
+    /** All activities, in three groups: one for each kind of call, one for each kind of folio lock, and the others. */
     public static final List<InFlight> ALL = all();
 
     /** The index in {@link #ALL} of the first folio lock. */
     private static final int FIRST_LOCK = Call.class.getPermittedSubclasses().length;
 
-    /** The index in {@link #ALL} after the last folio lock. {@code FolioLock.NONE} has no entry. */
+    /** The index in {@link #ALL} of the third group. The 1 is for {@code FolioLock.NONE}, which is no activity. */
     private static final int FIRST_OTHER = FIRST_LOCK + FolioLock.values().length - 1;
 
     /**
-     * A bit mask of the activities in progress, by index in {@link #ALL}. Most states have no call or no locked folio,
-     * and then all tests of that group are skipped.
+     * The activities in progress, as a mask in which bit i stands for {@code ALL.get(i)}. For speed, this skips the
+     * group of calls if no call is in progress, and the group of locks if no folio is locked.
      */
     static long activeIn(Machine m) {
         boolean anyCall = m.mms().any(mm -> mm.call() != null);
@@ -42,7 +44,8 @@ public record InFlight(String name, Predicate<Machine> test) {
             if (isLock && !anyLock) {
                 continue;
             }
-            if (ALL.get(i).test.test(m)) {
+            Predicate<Machine> isInProgress = ALL.get(i).test;
+            if (isInProgress.test(m)) {
                 active |= 1L << i;
             }
         }
@@ -51,9 +54,10 @@ public record InFlight(String name, Predicate<Machine> test) {
 
     private static List<InFlight> all() {
         List<InFlight> kinds = new ArrayList<>();
-        for (Class<?> call : Call.class.getPermittedSubclasses()) {
-            kinds.add(new InFlight(
-                    OpKind.kebab(call.getSimpleName()), m -> m.mms().any(mm -> call.isInstance(mm.call()))));
+        for (Class<?> callType : Call.class.getPermittedSubclasses()) {
+            // For example, Call.SwappingIn gets the name "swapping-in".
+            String name = OpKind.kebab(callType.getSimpleName());
+            kinds.add(new InFlight(name, m -> m.mms().any(mm -> callType.isInstance(mm.call()))));
         }
         for (FolioLock lock : FolioLock.values()) {
             if (lock != FolioLock.NONE) {

@@ -11,7 +11,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Race coverage: how often each operation ran during each in-progress activity ({@link InFlight}). */
+/**
+ * Counts which races a test has covered. A <em>race</em> is a pair: an activity that is in progress, such as a fork or
+ * writeback ({@link InFlight}), and a kind of operation that runs meanwhile, such as {@code reclaim.unmap}.
+ */
 public final class RaceCoverage implements Serializable {
     private static final long serialVersionUID = 1L;
 
@@ -20,7 +23,7 @@ public final class RaceCoverage implements Serializable {
             .boxed()
             .collect(Collectors.toUnmodifiableMap(Ops.KINDS::get, Function.identity()));
 
-    /** The counts, with a row for each of {@link InFlight#ALL} and a column for each of {@link Ops#KINDS}. */
+    /** How often each race occurred, with a row for each activity and a column for each kind of operation. */
     private final long[][] taken = new long[InFlight.ALL.size()][Ops.KINDS.size()];
 
     /** A race between an operation and an in-progress activity. */
@@ -50,12 +53,12 @@ public final class RaceCoverage implements Serializable {
         }
     }
 
-    /** A race's count, by index in {@link InFlight#ALL} and {@link Ops#KINDS}. */
+    /** How often a race occurred. The arguments are indices into {@link InFlight#ALL} and {@link Ops#KINDS}. */
     public long taken(int inFlight, int kind) {
         return taken[inFlight][kind];
     }
 
-    /** Races that were never covered and are not known to be impossible. */
+    /** The races that never occurred, except for those that {@link ImpossibleRaces} rules out. */
     public List<Race> neverReached() {
         List<Race> never = new ArrayList<>();
         forEach((race, n) -> {
@@ -81,7 +84,7 @@ public final class RaceCoverage implements Serializable {
         return ImpossibleRaces.reasonAgainst(race) != null;
     }
 
-    /** The number of distinct races covered. */
+    /** The number of distinct races that occurred. */
     public int reached() {
         int covered = 0;
         for (long[] row : taken) {

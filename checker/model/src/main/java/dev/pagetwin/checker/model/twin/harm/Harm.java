@@ -7,17 +7,18 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The user-visible effect of a bug. {@link HarmFinder} derives it from a state. A counterexample file records it as
- * its {@link #property} and its {@link #words}.
+ * The effect of a kernel bug as a user would see it, such as lost tags. {@link HarmFinder} derives it from the state of
+ * a failed run. A counterexample file records it as its {@link #property} and its {@link #words}. In the examples, A is
+ * a process and v0 is a virtual page.
  */
 public sealed interface Harm {
-    /** The name of the violated property. */
+    /** The name of the violated rule, such as the invariant {@code NoLostTags}. */
     String property();
 
     /** The effect as a sentence, such as {@code the tags that A stored at v0 are lost}. */
     String words();
 
-    /** A process that reads at an address gets other data or tags than it should. */
+    /** A process reads wrong data or wrong tags at an address. {@code kind} says which of the two. */
     record WrongRead(String property, StoreHistory.Kind kind, MmId process, Va va) implements Harm {
         @Override
         public String words() {
@@ -26,9 +27,9 @@ public sealed interface Harm {
     }
 
     /**
-     * Saved tags that no page needs are never freed.
+     * Tags that were saved for a swapped-out page are never freed, although no page needs them any more.
      *
-     * @param description what has leaked, in the design's own words, such as {@code saved[3]}
+     * @param description what has leaked, such as {@code saved[3]}. This text comes from the code under test
      */
     record LeakedTags(String property, String description) implements Harm {
         /** The invariant that such a leak violates. */
@@ -37,7 +38,10 @@ public sealed interface Harm {
         /** The words before the description. */
         public static final String PREFIX = "saved tags leak: ";
 
-        /** A Java field, perhaps with a key: {@code saved}, {@code store.saved[3]} or <code>taken{3}</code>. */
+        /**
+         * Matches the name of a Java field, perhaps followed by a key in brackets or braces: {@code saved}, {@code
+         * store.saved[3]} or <code>taken{3}</code>.
+         */
         private static final Pattern FIELD = Pattern.compile("[\\w.]+([\\[{].*)?");
 
         @Override
@@ -45,25 +49,25 @@ public sealed interface Harm {
             return PREFIX + description;
         }
 
-        /** Whether the design's description is just one of its fields. */
+        /** Whether the description only names the Java field that holds the leaked tags. */
         public boolean isField() {
             return FIELD.matcher(description).matches();
         }
 
-        /** Whether the design's description is about a block of tag storage. */
+        /** Whether the description is about a block of the memory that is set aside to store tags. */
         public boolean isBlock() {
             return description.startsWith("block ");
         }
     }
 
     /**
-     * Any other effect. In "the page of A at v0 is wrongly marked clean, so reclaim may discard it", the components
-     * after the property are "the page of ", A, " at v0 is wrongly marked clean" and "reclaim may discard it".
+     * Any other effect. Its sentence is kept in parts. For example, "the page of A at v0 is wrongly marked clean, so
+     * reclaim may discard it" has the parts that are shown below.
      *
-     * @param opening the words before the process; all words of the event if it concerns no process
-     * @param process the process concerned, or null
-     * @param closing the words after the process
-     * @param consequence what may follow from the event, but has not happened in the run; empty if nothing is said
+     * @param opening the words before the process: "the page of ". Without a process, all words of the event
+     * @param process the process concerned: A. Null if the event concerns no process
+     * @param closing the words after the process: " at v0 is wrongly marked clean"
+     * @param consequence what may follow, but has not happened yet: "reclaim may discard it". May be empty
      */
     record Event(String property, String opening, @Nullable MmId process, String closing, String consequence)
             implements Harm {
@@ -71,7 +75,8 @@ public sealed interface Harm {
         public static final String CONSEQUENCE_SEPARATOR = ", so ";
 
         /**
-         * Builds an event by concatenating words and ids. The first {@link MmId} among them is the process concerned.
+         * Builds an event by concatenating words and ids, as in {@code of(property, "the page of ", mm, " is lost")}.
+         * The first {@link MmId} becomes the event's process.
          */
         public static Event of(String property, Object... phrase) {
             StringBuilder opening = new StringBuilder();

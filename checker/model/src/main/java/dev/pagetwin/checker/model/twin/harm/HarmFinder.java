@@ -24,27 +24,29 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the harm that a wrong state of the implementation has already done to user space, such as lost tags or a leak.
- * {@link ImpactRun} calls it after a run has failed. {@link RiskFinder} looks for harm that may still follow.
+ * Describes a failure in terms of the harm that it has already done to user space, such as lost tags or a leak. {@link
+ * ImpactRun} calls this class after the implementation has departed from the specification. {@link RiskFinder} looks
+ * for harm that may still follow.
  *
- * <p>Most harms are violations of an invariant (a rule about a state) or of a monitor (a rule about the PTE writes, TLB
- * flushes and other hardware events of a step). Each such rule has a template for the sentence in the report, which
- * {@link HarmTemplates} fills in with the place of the violation, such as the process A and the address v0.
+ * <p>Most harms are violations of a <em>property</em>. That is an invariant (a rule about a state) or a monitor (a rule
+ * about the PTE writes, TLB flushes and other hardware events of a step). The {@link Place} of a violation is a list of
+ * ids, such as the process A and the address v0. Each property has a template for the sentence in the report, and
+ * {@link HarmTemplates} fills in these ids.
  */
 final class HarmFinder {
-    /** The property of a harm that no invariant names: the implementation must agree with the specification. */
+    /** The property name for a harm that violates no particular rule, but differs from the specification. */
     private static final String AGREEMENT = "Agreement";
 
     /**
-     * A template that says that a process has stored something. It may be used only if the process really has.
+     * A template that speaks of what a process has stored. It may be used only if the process has made such a store.
      *
      * @param kinds what the process must have stored: data, tags, or either
      */
     private record OwnStore(String template, Set<Kind> kinds) {}
 
     /**
-     * More specific templates, by the name of the invariant. They replace the invariant's general template if the
-     * process has itself stored the content.
+     * More specific templates, by the name of the invariant. Such a template replaces the invariant's general template
+     * if the process has itself stored the lost content, and has not just inherited it from a fork, for example.
      */
     private static final Map<String, OwnStore> AFTER_OWN_STORE = Map.of(
             "NoLostData", new OwnStore("the data that {0} stored at {1} is lost", Set.of(Kind.DATA)),
@@ -56,7 +58,7 @@ final class HarmFinder {
                     new OwnStore(
                             "the content that {0} stored at {1} is lost under memory pressure", StoreHistory.ANY_KIND));
 
-    /** What a process reads wrongly, by the name of the invariant that it breaks. */
+    /** The invariants that are violated by a wrong read, each with the kind of content that was read. */
     private static final Map<String, Kind> WRONG_READS =
             Map.of("ProgramReadsItsData", Kind.DATA, "ProgramReadsItsTags", Kind.TAGS);
 
@@ -91,13 +93,14 @@ final class HarmFinder {
         return leak != null ? leak : findWrongMemoryType(after);
     }
 
+    /** The place of the invariant's first violation, or null if the invariant holds. */
     static @Nullable Place firstViolation(Invariant invariant, Machine m, Accounting accounting) {
         Checks checks = new Checks();
         invariant.judge(m, accounting, checks);
         return checks.broken().isEmpty() ? null : checks.broken().get(0);
     }
 
-    /** The effect of a broken invariant, in the most specific words that the run's stores justify. */
+    /** The harm of a violated invariant. Uses a template from {@link #AFTER_OWN_STORE} if one applies. */
     private static Harm harmOf(Invariant invariant, Place place, Machine m, StoreHistory stores) {
         String name = invariant.name();
         // Leaked tags and wrong reads have their own types of Harm, and need no template.
@@ -105,6 +108,7 @@ final class HarmFinder {
             return new Harm.LeakedTags(name, place.toString());
         }
         Kind wrongRead = WRONG_READS.get(name);
+        // The place of a wrong read is a process and an address.
         if (wrongRead != null
                 && place.parts().get(0) instanceof MmId mm
                 && place.parts().get(1) instanceof Va va) {
@@ -118,8 +122,9 @@ final class HarmFinder {
     }
 
     /**
-     * Whether the content that belongs at the place was written by a store of one of these kinds. Only two forms of
-     * place have content: a process with an address, and a pair that ends in an offset in the shmem file.
+     * Whether a store of one of these kinds has written the content that the place should have. The place must consist
+     * of two ids: either a process and an address, or any id and then an offset in the shmem file. Otherwise the result
+     * is false.
      */
     private static boolean hasStoredAt(Place place, Set<Kind> kinds, Machine m, StoreHistory stores) {
         List<Object> parts = place.parts();
@@ -130,7 +135,7 @@ final class HarmFinder {
             boolean isMapped = m.mms().has(mm) && m.mm(mm).vmas().has(va);
             return isMapped && stores.hasStoredContent(kinds, mm, va, m.stored(mm, va));
         }
-        // The ghost state is the specification's record of what user space has last stored.
+        // ghost() is the specification's record of what user space has last stored at each offset.
         return parts.get(1) instanceof Offset offset
                 && m.file().ghost().has(offset)
                 && stores.hasStoredSharedContent(kinds, m.file().ghost().at(offset));
@@ -143,8 +148,8 @@ final class HarmFinder {
      * @param counted the implementation's counters
      */
     private static @Nullable Harm findLeak(Machine m, Accounting counted) {
-        // The counts that follow from the state. The users of a slot are its swap entries, and the users of a tag
-        // storage block are the pages with tags in it.
+        // The correct counts for this state. references() has the refcount of each page, users() the swap count of each
+        // slot, and storageUsers() the number of pages that have their tags in each block.
         Accounting expected = Accounting.of(m);
         Id page = firstCountedTooHigh(expected.references(), counted.references());
         if (page != null) {
@@ -192,7 +197,7 @@ final class HarmFinder {
         return null;
     }
 
-    // ---- harms that the caller has found itself
+    // ---- sentences for harms that ImpactRun or RiskFinder has detected
 
     /** A livelock: the step is retried from an unchanged state. */
     static Harm livelock(String step) {
@@ -213,12 +218,12 @@ final class HarmFinder {
         return disagreement(call, " should return ", expected, ", but returns ", answer);
     }
 
-    /** A page taken away despite an extra reference. */
+    /** A step has taken a page away, although someone else still holds a reference to it. */
     static Harm stolenPage(String step) {
         return disagreement(step, " takes away a page that is still referenced");
     }
 
-    /** An effect that no invariant names. The words and ids of {@code phrase} are concatenated to form its sentence. */
+    /** A harm with the property {@link #AGREEMENT}. The words and ids of {@code phrase} are joined to a sentence. */
     static Harm.Event disagreement(Object... phrase) {
         return Harm.Event.of(AGREEMENT, phrase);
     }

@@ -26,20 +26,21 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Continues a run past the first difference between the implementation and the specification, to find the effect that a
- * user would see. The difference may be only a wrong flag, and a report is more useful if it says that this leads to
- * lost data or tags.
+ * Continues a failed run, to find the harm that a user would see. A run normally ends at its <em>divergence</em>, the
+ * first step after which the implementation and the specification differ. That difference may be only a wrong flag. A
+ * report is more useful if it says that the flag leads to lost data or tags.
  *
- * <p>From that divergence on, the two sides are no longer compared. Instead, after each step:
+ * <p>To recognise a loss, this class needs the specification's <em>ghost state</em>: the record of the data and tags
+ * that user space has stored, and so expects to read. From the divergence on, the two sides are no longer compared.
+ * Instead, after each step:
  *
  * <ol>
- *   <li>The specification takes over the implementation's state. It keeps only its own <em>ghost state</em>: the data
- *       and tags that user space has stored, and so expects to read.
- *   <li>{@link HarmFinder} checks the new state against the ghost state and the invariants.
+ *   <li>The specification adopts the implementation's state, and keeps only its own ghost state.
+ *   <li>{@link HarmFinder} checks this state against the ghost state and the invariants.
  * </ol>
  *
- * <p>The ghost state depends only on the calls of user space, so it stays valid while their results match the
- * specification's. After a mismatch that invalidates it, the run is inconclusive, and the methods return null.
+ * <p>If a call has different results on the two sides, it may be unclear what user space has stored. The ghost state is
+ * then invalid, and the run is <em>inconclusive</em>. The methods return null for an inconclusive run.
  *
  * <p>Results are compared as text, such as {@code failed EAGAIN}, because a {@link Divergence} keeps them only in that
  * form.
@@ -71,8 +72,12 @@ public final class ImpactRun {
     }
 
     /**
-     * Replays steps that are known to diverge, and continues until they end or a user-visible effect shows. Returns
+     * Replays the steps of a failed run, and continues past the divergence until harm shows or the steps end. Returns
      * null if the run is inconclusive, crashes, or does not diverge after all.
+     *
+     * @param bounds the size of the machine
+     * @param design the implementation's code for managing tags
+     * @param compare how strictly the failed run has compared the two sides
      */
     public static @Nullable ImpactRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         LiveRun run = boot(bounds, design, compare).preparedForReplay(ops.size());
@@ -104,27 +109,31 @@ public final class ImpactRun {
         return this;
     }
 
-    /** Boots a run that compares states, even if the original run has compared only results. */
+    /**
+     * Starts a run of both sides, which a {@link Twin} holds. The run compares their states even if the failed run has
+     * compared only the results of steps.
+     */
     private static LiveRun boot(Bounds bounds, Design design, Compare compare) {
         return new LiveRun(
                 new Twin(bounds, design, compare == Compare.RESULTS ? Compare.STATE : compare, RunObserver.NONE));
     }
 
-    /** Takes over from a twin whose last step, {@code op}, has diverged. Null if it has crashed or is inconclusive. */
+    /**
+     * Creates the continued run from a twin whose last step, {@code op}, has diverged. Returns null if the
+     * implementation has crashed, or the run is inconclusive.
+     */
     private static @Nullable ImpactRun atDivergence(
             Twin twin, StoreHistory stores, Op op, Machine before, Divergence divergence) {
         if (divergence.failure() == FailureClass.CRASH) {
             return null;
         }
         if (divergence.failure() == FailureClass.PROGRESS) {
-            // A call cannot finish, or teardown leaks. The name of the broken property says which.
-            return new ImpactRun(
-                    twin.implementation(),
-                    stores,
-                    twin.machine(),
-                    HarmFinder.stalled(divergence.broken().get(0)));
+            // A call cannot finish, or memory leaks when everything is freed. The property's name says which.
+            String violatedProperty = divergence.broken().get(0);
+            return new ImpactRun(twin.implementation(), stores, twin.machine(), HarmFinder.stalled(violatedProperty));
         }
-        String implResult = divergence.implResult(twin.result().text());
+        // twin.result() and twin.machine() are the specification's result and state.
+        String implResult = divergence.implResult(/* specResult= */ twin.result().text());
         return afterStep(
                 twin.implementation(), stores, op, before, new Outcome(twin.result(), twin.machine()), implResult);
     }
@@ -138,7 +147,7 @@ public final class ImpactRun {
      */
     private static @Nullable ImpactRun afterStep(
             Implementation impl, StoreHistory stores, Op op, Machine before, Outcome specOutcome, String implResult) {
-        // The actor of an operation is who starts it. If that is not the kernel, user space sees the returned value.
+        // An operation's actor is whoever starts it. If user space has started it, user space sees the returned value.
         boolean returnsValueToUser =
                 Ops.kindOf(op).actor() != Actor.KERNEL && specOutcome.result() instanceof Result.Value;
         if (returnsValueToUser && !implResult.equals(specOutcome.result().text())) {
@@ -162,6 +171,7 @@ public final class ImpactRun {
             return null;
         }
         try {
+            // impl.machine(state) is the implementation's current state, with the ghost state of its argument.
             Machine now = impl.machine(stateWithValidGhost);
             return new ImpactRun(
                     impl,
@@ -169,7 +179,7 @@ public final class ImpactRun {
                     now,
                     HarmFinder.findHarm(before, impl.events(), now, impl.accounting(stateWithValidGhost), stores));
         } catch (Throwable e) {
-            // The state is too corrupt to evaluate.
+            // The state is too corrupt to evaluate. The call rethrows e if it is a problem of pagetwin itself.
             CaughtExceptions.findRealFailure(e);
             return null;
         }
@@ -182,9 +192,9 @@ public final class ImpactRun {
     }
 
     /**
-     * Finds a state whose ghost state is valid after the step. If both sides have returned the same result,
-     * returns the specification's new state. Otherwise returns the state before the step, provided that the step cannot
-     * have changed what is stored. Returns null if neither state is valid.
+     * Finds a state whose ghost state is valid after the step. If both sides have returned the same result, that is the
+     * specification's new state. If the results differ, it is the state before the step, provided that the step cannot
+     * have changed what user space has stored. Otherwise returns null.
      */
     private static @Nullable Machine findStateWithValidGhost(
             Op op, Machine before, Outcome specOutcome, String implResult) {
@@ -197,9 +207,12 @@ public final class ImpactRun {
         boolean storesNothing = refused
                 || Ops.kindOf(op).actor() != Actor.PROGRAM
                 || CALLS_THAT_STORE_NOTHING.contains(Ops.kindOf(op).path());
-        // If a call that moves content is in progress, the step may have been a part of that call.
-        boolean ghostStaysValid = storesNothing && !before.mms().any(mm -> movesContent(mm.call()));
-        return ghostStaysValid ? before : null;
+        if (!storesNothing) {
+            return null;
+        }
+        // The step may still be part of a call in progress that changes the ghost state, such as a fork or an munmap.
+        boolean mayBelongToSuchCall = before.mms().any(mm -> movesContent(mm.call()));
+        return mayBelongToSuchCall ? null : before;
     }
 
     /** Whether the call changes which values are stored at which addresses. */
@@ -216,8 +229,8 @@ public final class ImpactRun {
     }
 
     /**
-     * Asks {@code choice} for the next operation. Returns null if it throws, as it may in a state that the
-     * specification could never reach.
+     * Lets {@code choice} pick the next step from the current state. Returns null if {@code choice} throws. That can
+     * happen because the state may be corrupt.
      */
     public @Nullable Op next(Function<Machine, Op> choice) {
         try {
@@ -243,15 +256,15 @@ public final class ImpactRun {
                 return specOutcome.result();
             }
         } catch (Throwable e) {
-            // An implementation with corrupt state may throw anything.
+            // An implementation with corrupt state may throw anything. Only a problem of pagetwin itself is rethrown.
             CaughtExceptions.findRealFailure(e);
         }
         return null;
     }
 
     /**
-     * Returns the harm that could follow from a run which diverges at its last step, although nothing is lost yet.
-     * Returns null if there is none, or if the run does not diverge there.
+     * Finds harm that has not happened yet but could follow, such as the loss of a page that is wrongly marked clean.
+     * The steps must diverge at the last step. Returns null if they do not, or if there is no such risk.
      */
     public static @Nullable Harm findRisk(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         LiveRun run = boot(bounds, design, compare).preparedForReplay(ops.size());
@@ -272,9 +285,9 @@ public final class ImpactRun {
         Implementation impl = twin.implementation();
         try {
             Machine now = impl.machine(twin.machine());
-            // A step that wrongly asks for a retry, and leaves a state that the run was in before, is a livelock.
+            // The run is in a livelock if the step wrongly asks for a retry, and the state equals an earlier state.
             boolean retriesWrongly = implResult.equals(AGAIN) && !expected.equals(AGAIN);
-            // impl.machine(earlier) is the implementation's current state, with the earlier ghost state.
+            // impl.machine(earlier) is the current state with the earlier ghost state, so equals() ignores ghost state.
             if (retriesWrongly
                     && statesBeforeSteps.stream()
                             .anyMatch(earlier -> impl.machine(earlier).equals(earlier))) {
@@ -287,7 +300,7 @@ public final class ImpactRun {
             Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
             return RiskFinder.findRisk(beforeLastStep, twin.machine(), now, impl.accounting(now), stores, sameResult);
         } catch (Throwable e) {
-            // The state is too corrupt to evaluate.
+            // The state is too corrupt to evaluate. The call rethrows e if it is a problem of pagetwin itself.
             CaughtExceptions.findRealFailure(e);
             return null;
         }

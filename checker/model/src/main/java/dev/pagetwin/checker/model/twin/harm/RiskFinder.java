@@ -17,19 +17,22 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds a wrong state that has lost nothing yet, but may lead to a loss. An example is a dirty page that is marked
- * clean. {@link ImpactRun} asks for such a risk if {@link HarmFinder} finds no harm.
+ * Finds a <em>risk</em> in the implementation's state after a failed step: something wrong that has lost nothing yet,
+ * but may lead to a loss. An example is a dirty page that is marked clean. {@link ImpactRun} asks for a risk if {@link
+ * HarmFinder} finds no actual loss. A risk is returned as a {@link Harm}, which holds a sentence for the report.
+ * {@code disagreement(...)} builds such a sentence by concatenating its arguments.
  *
  * <p>Throughout, {@code before} is the state before the failed step, {@code after} is the implementation's state after
- * it, and {@code expected} is the specification's.
+ * it, and {@code expected} is the specification's state after it.
  */
 final class RiskFinder {
     private RiskFinder() {}
 
     /**
-     * The potential effect of a step that has caused no loss yet, or null.
+     * The first risk that the failed step has left, or null.
      *
-     * @param expected the specification's state after the step
+     * @param accounting the implementation's reference counts
+     * @param stores what each process has stored during the run. This only affects the wording
      * @param sameResult whether both sides returned the same result. If not, their folios may differ for a good reason,
      *     and are not compared
      */
@@ -41,7 +44,8 @@ final class RiskFinder {
             StoreHistory stores,
             boolean sameResult) {
         for (Invariant invariant : Invariants.ALL) {
-            // risk() is the template for a violation that may lead to a loss. It is empty if there is no such danger.
+            // risk() is a template for the sentence. It is empty if a violation of this invariant is no risk. The place
+            // of a violation is the ids that fill the template, such as a process and an address.
             Place place = invariant.risk().isEmpty() ? null : HarmFinder.firstViolation(invariant, after, accounting);
             if (place != null) {
                 return HarmTemplates.fill(invariant.name(), invariant.risk(), place);
@@ -61,7 +65,7 @@ final class RiskFinder {
     private static @Nullable Harm findWrongMapping(Machine before, Machine expected, Machine after) {
         for (MmId id : after.mms().keys()) {
             Mm actual = after.mm(id);
-            // A process that the specification lacks is compared with itself, which leaves only the PTE checks.
+            // If the specification lacks this process, compare its VMAs with themselves. Then only a PTE can be wrong.
             Mm specified = expected.mms().has(id) ? expected.mm(id) : actual;
             for (Va va : actual.vmas().keys()) {
                 Vma vma = actual.vmas().at(va);
@@ -73,12 +77,13 @@ final class RiskFinder {
                     return disagreement("accesses by ", id, " to ", va, " are no longer tag-checked");
                 }
                 boolean wasPresent = before.mms().has(id) && before.mm(id).present(va) != null;
-                // A page that was in swap before the step may stay there. Only a new swap-out is wrong.
+                // An mlocked page that was already in swap before the step may stay there. Only a new swap-out is
+                // wrong.
                 if (vma.locked() && wasPresent && pte instanceof Pte.Swap) {
                     return disagreement(id, " has mlocked ", va, ", but it is swapped out");
                 }
-                // Protections are ordered by how much they permit. A call that holds the mmap lock may have changed the
-                // VMA, but not yet its PTEs.
+                // A PTE must not permit more than its VMA, and a greater Prot permits more. The exception is a call
+                // that holds the mmap lock: it may have changed the VMA, but not yet its PTEs.
                 if (!after.mmapLocked(id)
                         && pte instanceof Pte.Mapped entry
                         && entry.prot().compareTo(vma.prot()) > 0) {
@@ -89,7 +94,7 @@ final class RiskFinder {
         return null;
     }
 
-    /** Finds a mapped page that is treated as clean, although the specification would write it to swap first. */
+    /** Finds a page of a process that is dirty in the specification, but that the implementation treats as clean. */
     private static @Nullable Harm findWronglyCleanPage(Machine expected, Machine after, StoreHistory stores) {
         for (MmId id : after.mms().keys()) {
             if (!expected.mms().has(id)) {
@@ -97,12 +102,12 @@ final class RiskFinder {
             }
             for (Va va : after.mm(id).ptes().keys()) {
                 Pte pte = after.mm(id).ptes().at(va);
-                Pfn specified = folioOf(expected, expected.mm(id).ptes().get(va));
-                Pfn actual = folioOf(after, pte);
-                boolean mustBeDirty = specified != null && isDirty(expected, specified);
+                Pfn expectedFolio = folioOf(expected, expected.mm(id).ptes().get(va));
+                Pfn actualFolio = folioOf(after, pte);
+                boolean mustBeDirty = expectedFolio != null && isDirty(expected, expectedFolio);
                 // If the PTE is a swap entry and no folio is in the swap cache, the implementation relies on the copy
                 // in swap. That amounts to treating the page as clean.
-                boolean countsAsClean = actual == null ? pte instanceof Pte.Swap : !isDirty(after, actual);
+                boolean countsAsClean = actualFolio == null ? pte instanceof Pte.Swap : !isDirty(after, actualFolio);
                 if (mustBeDirty && countsAsClean) {
                     boolean wasStoredByProcess = expected.mm(id).vmas().has(va)
                             && stores.hasStoredContent(StoreHistory.ANY_KIND, id, va, expected.stored(id, va));

@@ -33,14 +33,17 @@ public final class StoreHistory {
 
     static final Set<Kind> ANY_KIND = Set.of(Kind.values());
 
-    /** The value of a store by a racing CPU. Such a store writes whatever is already there, so it matches any value. */
+    /**
+     * Stands for the value of a racing store, which another CPU makes in the middle of a step. In the model, such a
+     * store writes the value that is already there. So it matches any value.
+     */
     private static final int SAME_VALUE = -1;
 
     private static final int ONE_PAGE = 1;
 
     /** A store of one value to a range of pages. */
     private record Write(Kind kind, MmId mm, Va first, int pages, int value) {
-        /** Whether this wrote the value. A stored tag 0 does not count, since untagged memory has it too. */
+        /** Whether this store wrote the value. A store of tag 0 does not count, since untagged memory has tag 0 too. */
         boolean wrote(int expected) {
             if (value == SAME_VALUE) {
                 return true;
@@ -55,8 +58,9 @@ public final class StoreHistory {
 
     private final List<Write> writes = new ArrayList<>();
 
-    /** Records the stores of a step: the step itself if it is a successful store, and a racing store by another CPU. */
+    /** Records what a step has stored. A step can store something itself, and can also carry a racing store. */
     public void add(Op step, Result result) {
+        // A racing store counts even if the step fails. "race" is null for an ordinary step.
         PteRace race = Raced.accessDuring(step);
         if (race != null && race.access() == RacingAccess.STORE) {
             writes.add(new Write(Kind.DATA, race.mm(), race.va(), ONE_PAGE, SAME_VALUE));
@@ -64,6 +68,7 @@ public final class StoreHistory {
         if (!result.equals(Result.OK)) {
             return;
         }
+        // The step without its race. Stg, TagRange and TagHeap each tag granules within one page.
         Op op = Raced.without(step);
         if (op instanceof Store store) {
             writes.add(new Write(Kind.DATA, store.mm(), store.va(), ONE_PAGE, store.data()));
@@ -90,16 +95,16 @@ public final class StoreHistory {
     }
 
     /**
-     * Whether the process has itself stored the {@code expected} content at this address. It is enough that the data or
-     * one of the tags matches a store of one of these kinds.
+     * Whether the process has itself stored a part of the {@code expected} content at this address: its data, or at
+     * least one of its tags. Only stores of the given kinds count.
      */
     boolean hasStoredContent(Set<Kind> kinds, MmId process, Va va, Content expected) {
         return hasStoredContent(kinds, expected, write -> write.covers(process, va));
     }
 
     /**
-     * Like {@code hasStoredContent}, but for a page of the shared file. Any process may have stored to that page at any
-     * address, so every store counts.
+     * Like {@code hasStoredContent}, but for a page of the shared shmem file. Any process may have stored to that page
+     * at any address, so every store counts.
      */
     boolean hasStoredSharedContent(Set<Kind> kinds, Content expected) {
         return hasStoredContent(kinds, expected, write -> true);

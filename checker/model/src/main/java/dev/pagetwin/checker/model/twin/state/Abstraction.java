@@ -26,28 +26,29 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * specification's {@link Machine} that it stands for. The two sides can then be compared with {@code equals}.
  *
  * <p>The parts of this class are {@code MmAbstraction}, {@code PageAbstraction}, {@code SwapAbstraction} and {@code
- * CounterAbstraction}. Building a {@code Machine} is slow, so {@link #matchesExactly} first compares the two sides in
- * place.
+ * CounterAbstraction}. Building a {@code Machine} is slow, so callers first try {@link #matchesExactly}, which builds
+ * none.
  *
- * <p>Some differences cannot be seen by any program. To tolerate such a difference, this class copies the value from
- * the specification's state, which the methods take as {@code spec}. The complete list of tolerances:
+ * <p>The methods take the specification's state as {@code spec}. They copy its <em>ghost state</em>, the record of what
+ * user space has last stored, because the implementation has no such record.
+ *
+ * <p>Some differences between the two sides cannot be seen by any program, and are tolerated. This class hides them: it
+ * reports zero, or the value from {@code spec}. The list of these <em>tolerances</em> follows. In it, <em>saved
+ * tags</em> are the copy of a page's tags that is kept while the page is in swap.
  *
  * <ul>
- *   <li>The tags of a page without PG_mte_tagged read as zero: no PTE exposes them.
- *   <li>The data of a free frame, an unused swap slot, or a slot whose page is in the swap cache reads as zero: the
- *       next owner overwrites it, or the cached page holds it.
- *   <li>The tags that were saved for a swap slot are optional while a tagged page is in the swap cache: the page
- *       holds the tags.
- *   <li>A page that was read from swap but is not mapped yet may get its tags earlier than in the specification. See
- *       {@code PageAbstraction.mayHaveTagsEarly}.
- *   <li>A page that was read from swap may also get its tags later, up to the moment when the fault sets its PTE.
- *   <li>The content of a slot with swap count 0 is taken from the specification. Saved tags are optional there
- *       and in the swap slot cache, but must be gone once the slot is free.
- *   <li>With contpte, a PTE may be dirty because another PTE of the same folio and mm is dirty: hardware records a
- *       write for the whole block. {@link #withSpreadDirtyBits} copies that bit into the specification.
- *   <li>A PTE may be young or old where the specification leaves the access flag unknown: hardware may have recorded
- *       an access to another page of the same contpte block.
- *   <li>Ghost state, the record of what user space last stored, exists only in the specification and is copied.
+ *   <li>The tags of a page without PG_mte_tagged read as zero, because no PTE exposes them.
+ *   <li>The data of a free frame or an unused swap slot reads as zero, because the next owner overwrites it.
+ *   <li>While a slot's page is in the swap cache, the slot's data reads as zero, because the page holds the data. If
+ *       that page is tagged, the slot also needs no saved tags.
+ *   <li>A page that was read from swap may get its tags earlier or later than in the specification. It must have them
+ *       when the fault sets its PTE.
+ *   <li>The content of a slot with swap count 0 is taken from the specification. Such a slot may or may not have saved
+ *       tags, and so may a slot in the swap slot cache. The tags must be gone once the slot is free.
+ *   <li>With contpte, hardware records a write for a whole block of PTEs. So a PTE may be dirty because another PTE of
+ *       the same folio and mm is dirty. {@link #withSpreadDirtyBits} copies that bit into the specification.
+ *   <li>With contpte, hardware also records an access for the whole block. Where that could have happened, the
+ *       specification leaves the access flag unknown, and the PTE may be young or old.
  * </ul>
  */
 public final class Abstraction {
@@ -125,7 +126,7 @@ public final class Abstraction {
         return counters.accounting(spec);
     }
 
-    /** Describes each set of saved tags that the design keeps although nothing needs it. */
+    /** Describes each set of saved tags that the implementation keeps although nothing needs it. */
     public List<String> leakedTags() {
         return counters.leakedTags();
     }
@@ -151,7 +152,7 @@ public final class Abstraction {
         }
         for (int slot = 0; slot < bounds.slots(); slot++) {
             Arrays.fill(tags, (byte) 0);
-            // expectedTags() copies the saved tags of the slot into "tags".
+            // view.expectedTags() copies the tags that a swap-in would restore into "tags".
             boolean hasSavedTags = view.expectedTags(/* mm= */ UNSPECIFIED, /* va= */ UNSPECIFIED, slot, tags);
             hiddenState.setSlot(slot, hasSavedTags, tags, view.slotData(slot));
         }
@@ -188,9 +189,11 @@ public final class Abstraction {
     }
 
     /**
-     * A cheaper comparison, of dynamic tag storage only. It also looks for leaks, because the implementation reports a
-     * storage block that holds data and tags at once as a leak. That condition may have passed before the next full
-     * comparison.
+     * A cheaper comparison, of dynamic tag storage only. That storage consists of blocks of frames, each of which holds
+     * either the tags of other pages or ordinary data.
+     *
+     * <p>A block that wrongly holds both at once is listed in {@link #leakedTags}. This method checks that list too,
+     * because the error may have vanished by the next full comparison.
      */
     public boolean matchesTagStorage(Machine spec, ReferenceCounts expectedCounts) {
         for (Pfn id : spec.bounds().pfns()) {

@@ -10,9 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The part of the {@link Abstraction} for reference counts and leaks. The counters are the refcount and the mapcount of
- * each page, the swap count of each slot, and for each block of dynamic tag storage the number of pages that have their
- * tags in it.
+ * Reads the implementation's reference counts and leaks, so that they can be compared with the specification's. This is
+ * a part of the {@link Abstraction}, which reads the whole state.
+ *
+ * <p>The counters are the refcount and the mapcount of each page, the swap count of each slot, and the user count of
+ * each block of <em>dynamic tag storage</em>. Such a block is a group of frames that is reserved on demand to hold the
+ * tags of other pages. Those pages are its users.
  */
 final class CounterAbstraction {
     private final KernelView view;
@@ -23,23 +26,24 @@ final class CounterAbstraction {
         this.bounds = bounds;
     }
 
-    /** The implementation's counters, and the saved tags that have leaked. */
+    /** The implementation's counters and leaks. The specification's state {@code spec} gives the machine's layout. */
     Accounting accounting(Machine spec) {
         List<String> leakedTags = leakedTags();
         boolean hasDynamicTagStorage = spec.managed();
-        List<Pfn> framesWithDynamicStorage =
-                hasDynamicTagStorage ? spec.bounds().pfns() : List.of();
+        List<Pfn> framesToSearchForBlocks = hasDynamicTagStorage ? spec.bounds().pfns() : List.of();
+        // IdMap.of() calls its function for each id, and leaves out the ids for which the function returns null.
         return new Accounting(
                 IdMap.of(spec.bounds().pfns(), id -> view.refcount(id.index())),
                 IdMap.of(spec.bounds().pfns(), id -> view.mapcount(id.index())),
+                // The swap counts.
                 IdMap.of(spec.bounds().slotIds(), id -> view.users(id.index())),
                 IdMap.of(
-                        framesWithDynamicStorage,
+                        framesToSearchForBlocks,
                         id -> beginsStorageBlock(id.index()) ? view.blockUsers(id.index()) : null),
                 List.copyOf(leakedTags));
     }
 
-    /** Describes each set of saved tags that the design keeps although nothing needs it. */
+    /** Describes each leak: tags that were saved at a swap-out, and are still kept although no page needs them. */
     List<String> leakedTags() {
         List<String> leakedTags = new ArrayList<>();
         view.leakedTags(leakedTags::add);
@@ -79,6 +83,7 @@ final class CounterAbstraction {
 
     /** Whether a frame is the first of a block of dynamic tag storage, in the implementation. */
     private boolean beginsStorageBlock(int pfn) {
+        // blockAround() returns the first frame of the block that contains the frame.
         return view.blockAround(pfn) == pfn;
     }
 }

@@ -7,13 +7,16 @@ import dev.pagetwin.impl.TagRegion;
 import java.util.List;
 
 /**
- * The dirty cache lines of dynamic tag storage, derived from the writes and cache maintenance of a kernel.
- * A block's memory is cached in two ways: as its own data, and as the tags of the pages that it covers. A cache may
- * keep a line forever, so a written line stays dirty until software cleans it.
+ * Tracks which cache lines of tag storage are dirty, from the writes and the cache cleaning that the implementation
+ * reports. The checker uses this to detect a missing clean.
  *
- * <p>With <em>dynamic tag storage</em>, the memory that holds tags is divided into blocks, and a block that no tagged
- * page needs may hold ordinary data. Before a block changes its use, the lines of the old use must be cleaned, or a
- * later eviction overwrites the new content.
+ * <p>With <em>dynamic tag storage</em>, the memory that holds tags is divided into <em>blocks</em> of frames. A block
+ * holds either the tags of certain other pages, or ordinary data. So the cache can hold its memory in two ways: as
+ * <em>tag lines</em> of those pages, or as the block's own <em>data lines</em>. Before a block changes its use, the
+ * lines of the old use must be cleaned. Otherwise a later eviction overwrites the new content.
+ *
+ * <p>A cache may keep a line forever, so a written line counts as dirty until software cleans it. A parameter
+ * {@code block} is the PFN of the block's first frame.
  */
 final class DirtyLines {
     /** The flag for a block with dirty data lines. It is kept at the block's first frame. */
@@ -22,6 +25,10 @@ final class DirtyLines {
     /** The flag for a page whose tags are in dirty lines. It is kept at that page. */
     private static final byte TAGS = 2;
 
+    /**
+     * The layout of memory. A region has pages from {@code memStart()} on. Their tags are stored in {@code tagPages()}
+     * frames from {@code tagStart()} on, in blocks of {@code block()} frames.
+     */
     private final List<TagRegion> regions;
 
     /** The flags of each frame. Empty without dynamic tag storage. */
@@ -58,7 +65,7 @@ final class DirtyLines {
         dirty[block] &= ~DATA;
     }
 
-    /** Cleans the tag lines of a data page. */
+    /** Cleans the tag lines of a page. */
     void cleanTags(int pfn) {
         dirty[pfn] &= ~TAGS;
     }
@@ -89,7 +96,7 @@ final class DirtyLines {
         return Ids.NO_PFN;
     }
 
-    /** The two flags of a frame; 0 without dynamic tag storage. */
+    /** The flags {@link #DATA} and {@link #TAGS} of a frame; 0 without dynamic tag storage. */
     int flags(int frame) {
         return dirty.length == 0 ? 0 : dirty[frame];
     }

@@ -10,8 +10,12 @@ import java.util.Set;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * The format in which the {@link EventLog} stores hardware events: five numbers for each, its type and four arguments.
- * An event is addressed by the index of its first number in the log.
+ * The format in which the {@link EventLog} stores hardware events, such as PTE writes and TLB flushes. The log is a
+ * list of longs. Each event takes five of them: its type, and then four arguments. The parameter {@code at} is the
+ * index of an event's first number.
+ *
+ * <p>Some events concern <em>tag storage</em>, the memory that holds tags. It is divided into blocks of frames. A block
+ * is reserved to hold the tags of certain pages, and is released to hold ordinary data.
  */
 final class EventCodec {
     /** The types of event, each with its arguments. Booleans are 0 or 1, and unused arguments are 0. */
@@ -24,9 +28,12 @@ final class EventCodec {
         FLAG_SET,
         /** Tags were written for a page that has no tag storage reserved: PFN. */
         TAGS_WRITTEN_WITHOUT_STORAGE,
-        /** A block of tag storage begins to hold tags: its first PFN, and whether its dirty data is still cached. */
+        /** A block was reserved for tags: its first PFN, and whether the cache still has dirty data of the block. */
         BLOCK_RESERVED,
-        /** A tag storage block is free for data: its first PFN, and a page with cached dirty tags, or -1. */
+        /**
+         * A block was released for data: its first PFN, and the PFN of a page whose tags in this block are still dirty
+         * in the cache (-1 if there is no such page).
+         */
         BLOCK_RELEASED,
         /** The kernel has called {@code might_sleep}: whether it was in atomic context. */
         MIGHT_SLEEP,
@@ -36,7 +43,7 @@ final class EventCodec {
         PMD_WRITTEN,
         /** A TLB flush on all CPUs: mm, first and last virtual page, and whether devices were flushed too. */
         FLUSHED,
-        /** A TLB flush that leaves out the other CPU: mm, first and last virtual page. */
+        /** A TLB flush that misses the second of the model's two CPUs: mm, first and last virtual page. */
         FLUSHED_LOCALLY
     }
 

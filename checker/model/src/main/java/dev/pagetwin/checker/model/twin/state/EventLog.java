@@ -19,15 +19,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Records the hardware events of one step, such as PTE writes, TLB flushes and tag writes. The kernel reports them
- * through {@link HardwareListener}, and the monitors (the rules about such events) judge them after the step.
+ * Records the hardware events of one step, such as PTE writes, TLB flushes and tag writes. The implementation reports
+ * them through {@link HardwareListener}. After the step, they are checked against the <em>monitors</em>, which are the
+ * rules about such events.
  *
- * <p>For speed, an event is stored as a few numbers (see {@link EventCodec}). Only {@link #decode()} turns these
- * into {@link HardwareEvent} objects. Many steps have the same numbers, so an exhaustive search uses them as a cache
- * key, and decodes and judges each distinct log once.
+ * <p>For speed, an event is stored as a few numbers (see {@link EventCodec}). Only {@link #decode()} turns these into
+ * {@link HardwareEvent} objects. Many steps log the same numbers. So an exhaustive search uses the numbers as a cache
+ * key, and decodes and checks each distinct log only once.
  *
  * <p>In a race, a second simulated CPU accesses a page or reads a PTE in the middle of the step. The events of that
  * other CPU are kept in a list of their own.
+ *
+ * <p>Two kinds of block occur here. A <em>contpte block</em> is a group of PTEs that share a TLB entry. A <em>tag
+ * storage block</em> is a group of frames that is either reserved for the tags of other pages, or released for data.
  */
 public final class EventLog implements HardwareListener {
     // A step may have a fixed number of events, plus some for each page frame and PTE of the machine.
@@ -36,25 +40,28 @@ public final class EventLog implements HardwareListener {
 
     private final Bounds bounds;
 
-    /** Reads the kernel's current PTEs, for the state of contpte blocks after the step. */
+    /** Reads the implementation's current PTEs, for the state of contpte blocks after the step. */
     private final PteAbstraction ptes;
 
-    /** The dirty cache lines of dynamic tag storage. Writes and cache cleaning only update this, and are not logged. */
+    /**
+     * The dirty cache lines of the tag storage blocks. Writes to these blocks and cache cleaning are not logged as
+     * events, and only update this object.
+     */
     private final DirtyLines dirtyLines;
 
     /** The step's events in their order, in the format of {@link EventCodec}. */
     private final LongArrayList log = new LongArrayList();
 
     /**
-     * What the other CPU did during the step. These events are kept out of {@link #log}. A search tries the same race
-     * at many moments, and the log should be the same cache key for all of them.
+     * What the other CPU did during the step. A search repeats a step with the other CPU's access at many different
+     * moments. Keeping these events out of {@link #log} gives all those repeats the same cache key.
      */
     private final List<HardwareEvent> raceEvents = new ArrayList<>();
 
     /** A step with more events than this is taken to be in an endless loop, and is aborted before it fills the heap. */
     private final long maxEventsOfStep;
 
-    /** The number of events since the step began or a snapshot was loaded, to compare with the limit. */
+    /** The number of events since {@link #clear} or {@link #load}. It must not exceed {@link #maxEventsOfStep}. */
     private long eventsOfStep;
 
     /** Is told when hardware updates a PTE for another CPU. */
@@ -101,7 +108,7 @@ public final class EventLog implements HardwareListener {
      */
     public List<HardwareEvent> decode() {
         List<HardwareEvent> events = new ArrayList<>();
-        List<HardwareEvent> blocks = new ArrayList<>();
+        List<HardwareEvent> blockStates = new ArrayList<>();
         Set<Integer> blocksSeen = new HashSet<>();
         for (int at = 0; at < log.size(); at += EventCodec.EVENT_WORDS) {
             HardwareEvent event = EventCodec.decode(log, at, bounds);
@@ -110,18 +117,20 @@ public final class EventLog implements HardwareListener {
             if (ptes.usesContpte() && event instanceof HardwareEvent.PteWritten written && written.pages() == 1) {
                 boolean isFirstWriteToBlock =
                         blocksSeen.add(PteAbstraction.blockNumber(bounds, written.mm(), written.va()));
-                // The block is null too if its process has exited.
-                HardwareEvent block = isFirstWriteToBlock ? ptes.blockAround(written) : null;
-                if (block != null) {
-                    blocks.add(block);
+                if (isFirstWriteToBlock) {
+                    // Null if the process has exited.
+                    HardwareEvent blockState = ptes.blockAround(written);
+                    if (blockState != null) {
+                        blockStates.add(blockState);
+                    }
                 }
             }
         }
-        events.addAll(blocks);
+        events.addAll(blockStates);
         return events;
     }
 
-    /** Hardware's update of a young or dirty bit for another CPU's access, or null if there was none. */
+    /** The event in which hardware has set a PTE's young or dirty bit for the other CPU, or null if it has not. */
     public HardwareEvent.@Nullable Marked hardwareUpdate() {
         return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marked mark ? mark : null;
     }
@@ -147,8 +156,11 @@ public final class EventLog implements HardwareListener {
     public void appendToCacheKey(LongArrayList key) {
         key.add(log.size());
         key.addAll(log);
+        if (!ptes.usesContpte()) {
+            return;
+        }
         // With contpte, decode() also reads the contpte block around each written PTE.
-        for (int at = 0; ptes.usesContpte() && at < log.size(); at += EventCodec.EVENT_WORDS) {
+        for (int at = 0; at < log.size(); at += EventCodec.EVENT_WORDS) {
             if (EventCodec.isPteWrite(log, at)) {
                 int mm = EventCodec.mmOfPteWrite(log, at);
                 int va = EventCodec.vaOfPteWrite(log, at);
@@ -157,7 +169,7 @@ public final class EventLog implements HardwareListener {
         }
     }
 
-    // ---- recording
+    // ---- recording. Each event has up to four arguments, and the unused arguments are 0.
 
     private void add(EventType type, int argument) {
         add(type, argument, 0, 0, 0);
@@ -165,7 +177,8 @@ public final class EventLog implements HardwareListener {
 
     /** Appends an event to the log, or aborts the step if it has had too many. */
     private void add(EventType type, int first, int second, long third, long fourth) {
-        if (++eventsOfStep > maxEventsOfStep) {
+        eventsOfStep++;
+        if (eventsOfStep > maxEventsOfStep) {
             throw HangDetector.abortAsHang();
         }
         EventCodec.append(log, type, first, second, third, fourth);
@@ -210,6 +223,9 @@ public final class EventLog implements HardwareListener {
     public void tagsCleaned(int pfn) {
         dirtyLines.cleanTags(pfn);
     }
+
+    // In the next two events, "block" is the first frame of a tag storage block. Each event also records whether the
+    // cache still has dirty lines from the block's previous use.
 
     @Override
     public void blockReserved(int block) {
@@ -257,7 +273,8 @@ public final class EventLog implements HardwareListener {
 
     @Override
     public void held(int va, long pte) {
-        // The PTE had this value at some time while a lockless reader was reading its contpte block.
+        // The other CPU is reading a contpte block without a lock. This is one of the values that the PTE had
+        // meanwhile.
         if (PteCodec.isValid(pte)) {
             raceEvents.add(new HardwareEvent.Held(Va.of(va), PteAbstraction.validTranslation(bounds, pte)));
         }
@@ -265,7 +282,7 @@ public final class EventLog implements HardwareListener {
 
     @Override
     public void readLockless(int va, long pte) {
-        // The lockless reader has returned this PTE.
+        // The other CPU's lockless read (ptep_get_lockless) has returned this PTE.
         if (PteCodec.isValid(pte)) {
             raceEvents.add(new HardwareEvent.ReadLockless(Va.of(va), PteAbstraction.validTranslation(bounds, pte)));
         }
@@ -275,7 +292,7 @@ public final class EventLog implements HardwareListener {
         return dirtyLines;
     }
 
-    /** Saves the dirty cache lines in the kernel's snapshot. They are the only state here that outlasts a step. */
+    /** Saves the dirty cache lines in a snapshot of the implementation. No other state here outlasts a step. */
     @Override
     public void save(Snapshot.Writer out) {
         dirtyLines.save(out);

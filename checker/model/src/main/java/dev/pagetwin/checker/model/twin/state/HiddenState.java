@@ -3,13 +3,21 @@ package dev.pagetwin.checker.model.twin.state;
 import java.util.Arrays;
 
 /**
- * Implementation state that the specification does not model: raw tag memory, dirty cache lines, saved tags and swap
- * device content. Indexed by frame and swap slot so that symmetry reduction can permute them. Each read overwrites the
- * arrays.
+ * A copy of the implementation's state that the comparison with the specification leaves out: the stale tags of frames,
+ * dirty cache lines, and the raw content of swap slots. A slot's content is its data on the swap device, and the tags
+ * that were saved at swap-out.
+ *
+ * <p>The values are indexed by frame and by slot. That lets an exhaustive search recognise two states that differ only
+ * in how their frames or slots are numbered. {@link Abstraction#hiddenState} refills the same object at each call.
  */
 public final class HiddenState {
+    /** The number of tags in a page: one for each granule. */
     private final int granules;
+
+    /** The tags of all frames, one frame after the other. */
     private final byte[] tags;
+
+    /** The saved tags of all slots, one slot after the other. */
     private final byte[] savedTags;
 
     private final boolean[] slotHasSavedTags;
@@ -17,6 +25,7 @@ public final class HiddenState {
     /** For each slot, the data on the swap device. */
     private final int[] data;
 
+    /** For each frame, the value of {@link #dirtyLines(int)}. */
     private final int[] dirtyLines;
 
     HiddenState(int frames, int slots, int granules) {
@@ -47,7 +56,11 @@ public final class HiddenState {
         return tags[frame * granules + granule];
     }
 
-    /** Two bits for the frame's dirty cache lines of dynamic tag storage. */
+    /**
+     * Two flags for dirty cache lines. Bit 1 says that the frame's tags are dirty in the cache. Bit 0 says that the
+     * frame begins a block of tag storage, and that ordinary data in that block is dirty. Both are 0 unless the machine
+     * lends its tag storage out for data.
+     */
     public int dirtyLines(int frame) {
         return dirtyLines[frame];
     }

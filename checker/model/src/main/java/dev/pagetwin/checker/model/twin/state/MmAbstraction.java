@@ -24,14 +24,15 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The part of the {@link Abstraction} for address spaces: reads the VMAs, PTEs, pins and calls in progress of the
- * implementation's processes, and builds the specification's {@link Mm} for each.
+ * Translates the implementation's address spaces into the specification's type {@link Mm}, so that the two sides can be
+ * compared. An {@code Mm} has the VMAs, PTEs and pins of a process, and its system call in progress. This class is a
+ * part of the {@link Abstraction}, which translates the whole state.
  *
- * <p>The implementation names processes ({@code mm}) and virtual pages ({@code va}) by plain numbers. A method that
- * reads one thing at an address returns null if there is none. {@code spec} is the specification's state.
+ * <p>The implementation names processes ({@code mm}) and virtual pages ({@code va}) by plain numbers. The methods that
+ * read a pin, a VMA or a PTE return null if the address has none. {@code spec} is the specification's state.
  */
 final class MmAbstraction {
-    /** The kinds of migration entry, in the order of their reserved swap types. */
+    /** The kinds of migration entry. A PTE encodes the kind at index i as the swap type FIRST_RESERVED_TYPE + i. */
     private static final Pte.Migration.Kind[] MIGRATIONS = Pte.Migration.Kind.values();
 
     private final KernelView view;
@@ -42,11 +43,12 @@ final class MmAbstraction {
         this.bounds = bounds;
     }
 
-    /** Compares PTE by PTE, to avoid building an {@link Mm}. */
+    /** Whether both sides have the same address space. Compares address by address, to avoid building an {@link Mm}. */
     boolean agreesOnMm(MmId id, Machine spec) {
         int mm = id.index();
         Mm specified = spec.mms().get(id);
         if (specified == null || !view.alive(mm)) {
+            // One side lacks the process, so the other side must lack it too.
             return specified == null && !view.alive(mm);
         }
         for (int i = 0; i < spec.bounds().vas(); i++) {
@@ -65,6 +67,7 @@ final class MmAbstraction {
 
     private boolean agreesOnVmaPinAndPmd(int mm, Va va, Mm specified, Machine spec) {
         int index = va.index();
+        // The specification calls a PMD mapping a leaf, after pmd_leaf().
         return Objects.equals(vma(mm, index), specified.vmas().get(va))
                 && Objects.equals(pin(mm, index), specified.pins().get(va))
                 && Objects.equals(
@@ -80,6 +83,7 @@ final class MmAbstraction {
             Pte expected = specified == null ? null : specified.ptes().get(va);
             return tolerateContpteBits(id, pte(mm, va.index()), expected, spec);
         };
+        // IdMap.of() calls its function for each address, and leaves out those for which the function returns null.
         return new Mm(
                 IdMap.of(vas, va -> vma(mm, va.index())),
                 IdMap.of(vas, pteAt::apply),
@@ -92,10 +96,11 @@ final class MmAbstraction {
 
     private @Nullable PinnedPage pin(int mm, int va) {
         Pfn page = PageAbstraction.pfnOrNull(view.pin(mm, va));
+        // A pin is "placed" as long as the process has neither unmapped nor moved the page.
         return page == null ? null : new PinnedPage(page, view.pinWrite(mm, va), view.pinPlaced(mm, va));
     }
 
-    /** The PMD mapping at an address, or null. */
+    /** The PMD mapping that begins at an address, or null. */
     private @Nullable Leaf pmdMapping(int mm, int va, Machine spec) {
         return view.pteHuge(mm, va) ? new Leaf(spec.bounds().order()) : null;
     }
@@ -124,9 +129,11 @@ final class MmAbstraction {
                     PteCodec.isTagged(pte),
                     PteCodec.isDirty(pte),
                     PteCodec.isYoung(pte) ? AccessFlag.YOUNG : AccessFlag.OLD,
+                    // Whether the PTE is inaccessible until memory is reserved for the page's tags.
                     PteCodec.isWaiting(pte));
         }
         if (PteCodec.isZero(pte)) {
+            // The PTE maps the shared zero page.
             return new Pte.Zero(PteCodec.prot(pte).readable(), PteCodec.isTagged(pte));
         }
         if (PteCodec.isMigration(pte)) {
@@ -139,32 +146,43 @@ final class MmAbstraction {
     }
 
     /**
-     * Returns the implementation's PTE without the two differences that contpte may cause. With contpte, hardware sets
-     * the access flag and the dirty bit for a whole block of PTEs. So the access flag is ignored if the specification
-     * leaves it unknown. A dirty bit is ignored if it has spread from another PTE of the same folio.
+     * Returns the implementation's PTE, adjusted to hide two harmless differences from the specification. Both arise
+     * with contpte, where hardware sets the access flag and the dirty bit for a whole block of PTEs.
+     *
+     * <ul>
+     *   <li>The access flag is ignored if the specification leaves it unknown.
+     *   <li>A dirty bit is ignored if it has spread from another PTE of the same folio.
+     * </ul>
      *
      * @param specified the specification's PTE at the same address
      */
     private @Nullable Pte tolerateContpteBits(MmId mm, @Nullable Pte pte, @Nullable Pte specified, Machine spec) {
         if (pte instanceof Pte.Present actual && specified instanceof Pte.Present expected && !pte.equals(specified)) {
-            Pte.Present entry = expected.age() == AccessFlag.UNKNOWN ? actual.withAge(AccessFlag.UNKNOWN) : actual;
-            // All three must hold: the kernel uses contpte, the PTE is the expected PTE but dirty, and the process
-            // has a dirty PTE for this folio in the specification.
-            boolean dirtyBitHasSpread = view.folds()
-                    && entry.withAge(expected.age()).equals(expected.withDirty(true))
-                    && spec.anyPteDirty(mm, entry.page());
-            return dirtyBitHasSpread ? entry.withDirty(expected.dirty()) : entry;
+            Pte.Present adjusted = expected.age() == AccessFlag.UNKNOWN ? actual.withAge(AccessFlag.UNKNOWN) : actual;
+            boolean usesContpte = view.folds();
+            // Apart from its access flag, the PTE must be the expected PTE with the dirty bit set. And the bit needs a
+            // source: in the specification, the process must have a dirty PTE for this folio.
+            boolean dirtyBitHasSpread = usesContpte
+                    && adjusted.withAge(expected.age()).equals(expected.withDirty(true))
+                    && spec.anyPteDirty(mm, adjusted.page());
+            return dirtyBitHasSpread ? adjusted.withDirty(expected.dirty()) : adjusted;
         }
         return pte;
     }
 
     /** Copies into the specification's state the dirty bits that contpte spread across a folio. */
     Machine withSpreadDirtyBits(Machine spec) {
+        boolean usesContpte = view.folds();
+        if (!usesContpte) {
+            return spec;
+        }
         Machine updated = spec;
-        // Dirty bits spread only if the kernel folds PTEs into contpte blocks.
-        for (int mm = 0; view.folds() && mm < bounds.mms(); mm++) {
+        for (int mm = 0; mm < bounds.mms(); mm++) {
             Mm specified = spec.mms().get(MmId.of(mm));
-            for (int va = 0; specified != null && va < bounds.vas(); va++) {
+            if (specified == null) {
+                continue;
+            }
+            for (int va = 0; va < bounds.vas(); va++) {
                 Pte.Present expected = specified.present(Va.of(va));
                 if (expected != null && !expected.dirty() && view.pteDirty(mm, va)) {
                     updated = updated.withPte(MmId.of(mm), Va.of(va), expected.withDirty(true));
@@ -174,7 +192,10 @@ final class MmAbstraction {
         return updated;
     }
 
-    /** The system call or page fault that the process is in the middle of, or null. */
+    /**
+     * The system call or page fault that the process is in the middle of, or null. Each case only copies the
+     * implementation's fields for that kind of call into the specification's record.
+     */
     private @Nullable Call call(int mm) {
         Calls calls = view.calls();
         Va va = Va.of(calls.va(mm));
@@ -193,16 +214,20 @@ final class MmAbstraction {
                         // A negative number stands for "no next address".
                         calls.next(mm) < 0 ? null : Va.of(calls.next(mm)),
                         calls.rollingBack(mm));
+            // A copy-on-write fault.
             case COPYING -> new Call.Copying(va, Pfn.of(calls.from(mm)), Pfn.of(calls.page(mm)), calls.unshare(mm));
             case COLLAPSING ->
                 new Call.Collapsing(va, view.order(calls.page(mm)), Pfn.of(calls.page(mm)), calls.copied(mm));
+            // A fault that reserves memory for a page's tags.
             case RESERVING ->
                 new Call.Reserving(
                         va, Pfn.of(calls.page(mm)), Pfn.of(calls.block(mm)), calls.tries(mm), calls.allocating(mm));
+            // A ptrace call that writes a tag.
             case POKING -> new Call.Poking(Pfn.of(calls.page(mm)));
             case SWAPPING_IN ->
                 new Call.SwappingIn(
                         va, SlotId.of(calls.slot(mm)), PageAbstraction.pfnOrNull(calls.page(mm)), calls.bypass(mm));
+            // A swap fault that has only the PTE left to set.
             case INSTALLING -> new Call.Installing(va, SlotId.of(calls.slot(mm)), Pfn.of(calls.page(mm)));
         };
     }

@@ -16,8 +16,10 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The part of the {@link Abstraction} for page frames: reads the implementation's folios, and the data and tags of its
- * pages. {@code spec} is the specification's state.
+ * Translates the implementation's folios, and the data and tags of its pages, into the specification's types, so that
+ * the two sides can be compared. This class is a part of the {@link Abstraction}, which translates the whole state.
+ *
+ * <p>{@code view} reads the implementation, and {@code spec} is the specification's state.
  */
 final class PageAbstraction {
     private final KernelView view;
@@ -57,12 +59,14 @@ final class PageAbstraction {
     private Folio folio(int pfn) {
         int slot = view.folioSlot(pfn);
         Pfn migrationTarget = pfnOrNull(view.migrationTo(pfn));
+        // moved() says whether the target has already replaced this folio.
+        Destination destination = migrationTarget == null
+                ? null
+                : new Destination(migrationTarget, view.moved(pfn), view.awaitsCopy(pfn));
         return new Folio(
                 view.order(pfn),
                 view.lock(pfn),
-                migrationTarget == null
-                        ? null
-                        : new Destination(migrationTarget, view.moved(pfn), view.awaitsCopy(pfn)),
+                destination,
                 view.dirty(pfn),
                 view.writeback(pfn),
                 slot < 0 ? null : SlotId.of(slot),
@@ -75,18 +79,19 @@ final class PageAbstraction {
         int data = view.free(pfn) ? 0 : view.data(pfn);
         TagState state = view.tagState(pfn);
         boolean exclusive = view.anonExclusive(pfn);
-        boolean reserved = view.reserved(pfn);
+        boolean hasTagStorage = view.reserved(pfn);
         if (state != TagState.TAGGED) {
-            return new Page(data, Tags.zero(tags.length), state, exclusive, reserved);
+            return new Page(data, Tags.zero(tags.length), state, exclusive, hasTagStorage);
         }
         // Fills "tags", and uses packedTags as scratch space.
         view.tags(pfn, packedTags, tags);
-        return new Page(data, Tags.of(tags), TagState.TAGGED, exclusive, reserved);
+        return new Page(data, Tags.of(tags), TagState.TAGGED, exclusive, hasTagStorage);
     }
 
     /**
-     * The content of a page. The implementation may restore tags earlier or later than the specification, while no
-     * program can see them. The page is then returned with the specification's tags.
+     * Like {@link #actualPage}, but hides a harmless difference. After a read from swap, the implementation may restore
+     * a page's tags earlier or later than the specification, as long as no program can see the page. Such a page is
+     * returned with the specification's tags.
      */
     Page pageWithTolerances(Pfn id, Machine spec) {
         int pfn = id.index();
@@ -94,7 +99,7 @@ final class PageAbstraction {
         Page specified = spec.page(id);
         boolean hasExtraTags = page.tagged() && !specified.tagged();
         boolean hasTagsEarly = hasExtraTags && isAllocatedButUnmapped(id, spec) && mayHaveTagsEarly(id, page, spec);
-        // "Installs" means that a swap fault is about to set the PTE for the page.
+        // Missing tags are harmless while a swap fault has yet to set the PTE for the page. spec.installs() tests that.
         boolean getsTagsLate = !page.tagged() && specified.tagged() && spec.installs(id);
         return hasTagsEarly || getsTagsLate ? specified.withData(page.data()) : page;
     }
@@ -107,7 +112,7 @@ final class PageAbstraction {
      * Whether an unmapped page may have tags that the specification has not restored yet. There are two cases:
      *
      * <ul>
-     *   <li>The page is in the swap cache, and its tags are the saved tags of its slot.
+     *   <li>The page is in the swap cache, and has the tags that were saved for its slot at swap-out.
      *   <li>A swap fault holds the page, but the page has since left the swap cache. The fault will drop the page
      *       without mapping it, so its tags do not matter.
      * </ul>
@@ -115,7 +120,7 @@ final class PageAbstraction {
     private boolean mayHaveTagsEarly(Pfn id, Page page, Machine spec) {
         SlotId slot = spec.slotOf(swapCacheHolder(id, spec));
         if (slot == null) {
-            // A fault that bypasses the swap cache never had its page there, and will map it. So it does not count.
+            // The second case. A fault that bypasses the swap cache does not count, because it will map its page.
             return spec.mms()
                     .any(mm -> mm.call() instanceof Call.SwappingIn swapIn
                             && !swapIn.bypass()
@@ -125,9 +130,9 @@ final class PageAbstraction {
     }
 
     /**
-     * Returns the page that is in the swap cache on behalf of this page. That is the page itself, unless it takes part
-     * in a migration. The source of a migration stays in the swap cache until the migration is committed, when
-     * the destination replaces it.
+     * Returns the page that holds this page's entry in the swap cache, if there is an entry. That is the page itself,
+     * except during a migration. The source of a migration holds the entry until the migration is committed
+     * ({@code folio_migrate_mapping}). From then on, the destination holds it.
      */
     private static Pfn swapCacheHolder(Pfn id, Machine spec) {
         if (spec.folio(id).moved()) {
@@ -141,7 +146,7 @@ final class PageAbstraction {
         return source == null ? id : source.plus(id.index() - head.index());
     }
 
-    /** Whether all folios and pages equal those of the specification, without any tolerance. */
+    /** Whether all folios and pages equal those of the specification. Early or late tags count as a difference. */
     boolean agreesOnFrames(Machine spec) {
         for (Pfn id : spec.bounds().pfns()) {
             if (!agreesOnFrame(id, spec)) {

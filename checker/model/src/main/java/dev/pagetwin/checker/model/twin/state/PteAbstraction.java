@@ -20,10 +20,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Complements the {@link Abstraction} with raw PTEs: reads and decodes them as the MMU sees them, for the {@link
- * EventLog} and for reports.
+ * Reads the implementation's raw PTEs, and decodes them as the MMU would. The {@link EventLog} needs this to describe
+ * PTE writes, and reports print the raw values.
  *
- * <p>A contpte block is an aligned group of PTEs that arm64 can join into one TLB entry, by setting {@code PTE_CONT}.
+ * <p>A contpte block is an aligned group of PTEs that arm64 can join into one TLB entry. Joining them is called
+ * <em>folding</em>, and sets {@code PTE_CONT} in each PTE.
  */
 public final class PteAbstraction {
     private final KernelView view;
@@ -35,8 +36,8 @@ public final class PteAbstraction {
     }
 
     /**
-     * Decodes a raw PTE as the MMU would; null if it is invalid. A PTE whose young bit is clear counts as valid,
-     * because the TLB may have cached the translation before that bit was cleared.
+     * Decodes a raw PTE as the MMU would; null if it is invalid. An old PTE, whose young bit is clear, is decoded too.
+     * The TLB may still hold its translation from the time when it was young.
      */
     public static HardwareEvent.@Nullable Translation translation(Bounds bounds, long pte) {
         return PteCodec.isValid(pte) ? validTranslation(bounds, pte) : null;
@@ -56,7 +57,7 @@ public final class PteAbstraction {
                 PteCodec.isYoung(pte));
     }
 
-    /** The PFN that stands for the shared zero page. That page is not one of the frames, so it gets the next number. */
+    /** The PFN that stands for the shared zero page: the number after the model's last page frame. */
     private static Pfn zeroPage(Bounds bounds) {
         return new Pfn(bounds.pages());
     }
@@ -66,7 +67,7 @@ public final class PteAbstraction {
         return view.rawPte(mm.index(), va.index());
     }
 
-    /** The raw values of all non-empty PTEs, keyed by mm and virtual page. */
+    /** The raw values of all non-empty PTEs. A key names a process and a virtual page, as in {@code "A v0"}. */
     public Map<String, Long> rawPtesByAddress(Machine spec) {
         Map<String, Long> rawPtes = new LinkedHashMap<>();
         for (MmId mm : spec.bounds().mmIds()) {
@@ -97,7 +98,7 @@ public final class PteAbstraction {
         return mm.index() * bounds.vas() + firstVa;
     }
 
-    /** The current state of the contpte block around a PTE that the step has written; null if the mm is gone. */
+    /** The current PTEs and folios of the contpte block that contains a written PTE; null if its process has exited. */
     HardwareEvent.@Nullable BlockAfterStep blockAround(HardwareEvent.PteWritten written) {
         int size = bounds.contPtes();
         int mm = written.mm().index();
@@ -122,16 +123,18 @@ public final class PteAbstraction {
     }
 
     /**
-     * Appends to {@code key} everything that {@link #blockAround} reads for the PTE at the virtual page
-     * {@code writtenVa}. Equal keys thus mean equal blocks, which lets the caller cache what it has concluded about a
-     * block.
+     * Appends to a cache key all values that {@link #blockAround} would read for a write to the PTE at {@code
+     * writtenVa}. If two keys are equal, so are the two blocks, and the caller needs to check only one of them.
      */
     void appendBlock(int mm, int writtenVa, LongArrayList key) {
         key.add(view.alive(mm) ? 1 : 0);
+        if (!view.alive(mm)) {
+            return;
+        }
         // Round down to the start of the block, whose size is a power of two.
         int first = writtenVa & ~(bounds.contPtes() - 1);
         int end = Math.min(first + bounds.contPtes(), bounds.vas());
-        for (int va = first; view.alive(mm) && va < end; va++) {
+        for (int va = first; va < end; va++) {
             long pte = view.rawPte(mm, va);
             key.add(pte);
             if (PteCodec.isValid(pte) && !PteCodec.isZero(pte)) {

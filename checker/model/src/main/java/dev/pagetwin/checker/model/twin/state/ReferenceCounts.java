@@ -21,8 +21,11 @@ import java.util.Objects;
 
 /**
  * Computes the reference counts that a kernel should have in a given state: the refcount and mapcount of each page, the
- * swap count of each slot, and the users of each block of dynamic tag storage. {@link #recomputeFor(Machine)} fills the
+ * swap count of each slot, and the user count of each tag storage block. {@link #recomputeFor(Machine)} fills the
  * arrays, and the other methods read them.
+ *
+ * <p>Only a machine with <em>dynamic tag storage</em> has tag storage blocks. Such a block is a group of frames that is
+ * reserved on demand to hold the tags of other pages. Those pages are its users. A block is named by its first frame.
  *
  * <p>{@link Accounting#of} defines the same counts, but walks the state once for each counter. This class needs one
  * pass for all. {@code FastComparisonTest} checks that the two agree.
@@ -43,12 +46,13 @@ public final class ReferenceCounts {
     private final int[] mapcounts;
     private final int[] swapCounts;
 
-    /** For each frame, the first frame of its tag storage block, or {@link #NONE}. */
+    /** For each page, the block that would store its tags; {@link #NONE} if there is no such block. */
     private final int[] storageBlockOfFrame;
 
-    /** At the first frame of each tag storage block, the number of pages that have reserved it. */
+    /** The user count of each block, stored at its first frame. */
     private final int[] storageUsers;
 
+    /** The frames at which a block begins. */
     private final BitSet blockStarts = new BitSet();
 
     /** All frames if the machine has dynamic tag storage, and otherwise empty. */
@@ -68,9 +72,10 @@ public final class ReferenceCounts {
         Machine m = Machine.boot(bounds);
         boolean hasDynamicTagStorage = m.managed();
         for (Pfn page : pages) {
-            // block() is the block that stores a data page's tags. blockAround() is the block that contains a frame.
+            // block() is the block that stores the page's tags.
             boolean hasStorageBlock = hasDynamicTagStorage && m.taggable(page);
             storageBlockOfFrame[page.index()] = hasStorageBlock ? m.block(page).index() : NONE;
+            // blockAround() is the block that the frame itself is a part of.
             blockStarts.set(page.index(), Objects.equals(page, m.blockAround(page)));
         }
         framesWithDynamicStorage = hasDynamicTagStorage ? pages : List.of();
@@ -102,7 +107,7 @@ public final class ReferenceCounts {
         return framesWithDynamicStorage;
     }
 
-    /** The counts as a {@link Accounting} with no leaked tags. */
+    /** The counts as an {@link Accounting} with no leaked tags. */
     public Accounting accounting() {
         return new Accounting(
                 IdMap.of(pages, id -> refcount(id.index())),
@@ -119,7 +124,9 @@ public final class ReferenceCounts {
         Arrays.fill(swapCounts, 0);
         Arrays.fill(storageUsers, 0);
         for (int i = 0; i < heads.length; i++) {
+            // countFolio() corrects this for the tail pages of large folios.
             heads[i] = i;
+            // reserved() says whether the page currently uses its block.
             if (storageBlockOfFrame[i] != NONE && m.page(Pfn.of(i)).reserved()) {
                 storageUsers[storageBlockOfFrame[i]]++;
             }
@@ -140,6 +147,7 @@ public final class ReferenceCounts {
         }
     }
 
+    /** Counts an entry of the shmem file. */
     private void countFileEntry(FileEntry entry) {
         if (entry instanceof FileEntry.Resident resident) {
             refcounts[heads[resident.page().index()]]++;
@@ -163,15 +171,17 @@ public final class ReferenceCounts {
             }
             Leaf pmdMapping = mm.leaves().get(va);
             if (pmdMapping != null && pte instanceof Pte.Present present) {
-                // A PMD mapping holds only one reference. The code above counts one for each of its pages, so take the
-                // surplus off.
+                // A PMD mapping holds only one reference. But the model also gives it a PTE for each page, and the code
+                // above counts a reference for each PTE. Subtract the surplus.
                 refcounts[heads[present.page().index()]] -= pmdMapping.pages() - 1;
             }
         }
-        // A call in progress may hold references too.
+        // A system call or page fault in progress may hold references too.
         Call call = mm.call();
-        for (int i = 0; call != null && i < heads.length; i++) {
-            refcounts[heads[i]] += call.references(pages.get(i));
+        if (call != null) {
+            for (int i = 0; i < heads.length; i++) {
+                refcounts[heads[i]] += call.references(pages.get(i));
+            }
         }
     }
 }

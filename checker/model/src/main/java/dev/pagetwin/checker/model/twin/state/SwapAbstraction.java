@@ -17,11 +17,16 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The part of the {@link Abstraction} for swap: reads the state, the data and the saved tags of the implementation's
- * swap slots.
+ * Translates the implementation's swap slots into the specification's types, so that the two sides can be compared.
+ * This class is a part of the {@link Abstraction}, which translates the whole state.
  *
- * <p>Usually all slots equal those of the specification's state {@code spec}. So {@link #differingSlots} first finds
- * the exceptions, and {@link #slots} and {@link #tagStore} build a new object only if there are any.
+ * <p>A slot has a state, such as free or in use, and a content. The content is its data, and the tags that were saved
+ * at swap-out. It is represented as a {@link Page}. A {@code ReportedMachine.Slot} holds the state and the whole
+ * content, while the specification keeps the data in a {@link Slot} and the saved tags in a {@link TagStore}.
+ *
+ * <p>Usually all slots equal those of the specification's state {@code spec}. So the caller first gets the exceptions
+ * from {@link #differingSlots}. It passes them to {@link #slots} and {@link #tagStore}, which build a new object only
+ * if there are any.
  */
 final class SwapAbstraction {
     private final KernelView view;
@@ -64,9 +69,10 @@ final class SwapAbstraction {
     }
 
     /**
-     * The implementation's slots whose state, data or saved tags are not the specification's. A design may key saved
-     * tags by slot, by address or by file offset, so the tags are looked up once for each user of a slot. A user is a
-     * swap PTE or a shmem entry that refers to the slot.
+     * The implementation's slots that differ from the specification's in state, data or saved tags.
+     *
+     * <p>A <em>user</em> of a slot is a swap PTE or a shmem entry that refers to it. An implementation may key its
+     * saved tags by slot, by address or by file offset. So each user may get different tags, and is checked separately.
      */
     Map<SlotId, ReportedMachine.Slot> differingSlots(Machine spec) {
         Map<SlotId, ReportedMachine.Slot> differing = new HashMap<>();
@@ -82,6 +88,7 @@ final class SwapAbstraction {
             for (int va = 0; view.alive(mm) && va < bounds.vas(); va++) {
                 if (PteCodec.isSwap(view.rawPte(mm, va)) && view.pteSwap(mm, va) && isInUse(view.pteSlot(mm, va))) {
                     int slot = view.pteSlot(mm, va);
+                    // Reads into "tags" the saved tags that a swap-in at this address would restore.
                     boolean hasTags = view.expectedTags(mm, va, slot, tags);
                     compareSavedContent(hasTags, SlotId.of(slot), spec, differing);
                 }
@@ -100,7 +107,7 @@ final class SwapAbstraction {
         }
     }
 
-    /** Compares the state of every slot. A slot that is not in use must be empty. */
+    /** Compares the state of every slot. A slot that the implementation does not use counts as having no content. */
     private void compareSlotStates(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         for (SlotId id : bounds.slotIds()) {
             SlotState state = view.slotState(id.index());
@@ -109,6 +116,7 @@ final class SwapAbstraction {
             boolean lacksSpecifiedContent =
                     !inUse && (specified.data() != 0 || spec.tagStore().saved().has(id));
             if (state != specified.state() || lacksSpecifiedContent) {
+                // If a user has found wrong content, the slot is already in the map, and that entry stays.
                 Page content = inUse ? ReportedMachine.content(spec, id) : spec.blank();
                 differing.putIfAbsent(id, new ReportedMachine.Slot(state, content));
             }
@@ -120,8 +128,8 @@ final class SwapAbstraction {
     }
 
     /**
-     * Adds a slot to {@code differing} if a swap-in by one of its users would give other content than specified. Each
-     * user may get other tags, and only the first mismatch is kept.
+     * Adds a slot to {@code differing} if a swap-in by one user would give other content than in the specification. If
+     * several users of the slot get wrong content, only the first mismatch is kept.
      *
      * @param hasTags whether the user's saved tags were found, and read into {@link #tags}
      */
@@ -134,14 +142,20 @@ final class SwapAbstraction {
         }
     }
 
-    /** The content that swap-in would return; {@code hasTags} says whether saved tags were read into {@link #tags}. */
+    /**
+     * The slot's content in the implementation.
+     *
+     * @param hasTags whether the user's saved tags were found, and read into {@link #tags}
+     * @param specified the slot's content in the specification
+     */
     private Page savedContent(boolean hasTags, SlotId slot, Page specified) {
         int cached = view.cachedAt(slot.index());
         boolean isInSwapCache = cached >= 0;
-        // A cached page holds the data, so the slot's data counts as 0. The tags are still the specified tags.
+        // Start with the implementation's data and the specification's tags. While a page in the swap cache holds the
+        // data, the slot's own data counts as 0.
         Page content = specified.withData(isInSwapCache ? 0 : view.slotData(slot.index()));
         if (isInSwapCache && view.tagState(cached) == TagState.TAGGED) {
-            // The page in the swap cache holds the tags, so saved ones are optional.
+            // The page in the swap cache holds the tags too, so the saved tags do not matter.
             return content;
         }
         if (hasTags && specified.tagged() && specified.tags().are(tags)) {

@@ -15,12 +15,16 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * Estimates how much is left to do in a state. The progress check ({@code LivenessCheck}) uses {@link #stepsUntilIdle}
- * to search for a way to finish all calls, and {@link #distanceToEndOfTeardown} to see that each step of teardown frees
- * something.
+ * Estimates how much work is left in a state of the model. {@code LivenessCheck} needs that to check two things:
  *
- * <p>No measure is negative, or depends on the numbering of processes, pages and slots. The weights in
- * {@link #stepsUntilIdle} only steer the search: a poor weight costs time, but changes no verdict.
+ * <ul>
+ *   <li>All system calls and page faults in progress (<em>calls</em>) can finish. {@link #stepsUntilIdle} guides the
+ *       search for the steps that finish them. A poor estimate only slows that search, and changes no result.
+ *   <li>All memory is freed by <em>teardown</em>, in which every process unmaps its memory and exits. Each step of
+ *       teardown must lower {@link #distanceToEndOfTeardown}.
+ * </ul>
+ *
+ * <p>Neither measure is ever negative. Neither depends on how the processes, pages and slots are numbered.
  */
 public final class RemainingWork {
     /** {@link #distanceToEndOfTeardown} packs three numbers into a long. Each of the lower two gets this many bits. */
@@ -29,24 +33,25 @@ public final class RemainingWork {
     private RemainingWork() {}
 
     /**
-     * A number that orders states first by what user space holds (processes, VMAs, pins and shmem pages), then by
-     * {@link #stepsUntilIdle}, and then by the slots in use.
+     * A measure that is lower the closer teardown is to its end. It combines three numbers, from the most significant
+     * to the least: what user space holds (processes, VMAs, pins and shmem pages), {@link #stepsUntilIdle}, and the
+     * steps that are needed to free all swap slots.
      */
     public static long distanceToEndOfTeardown(Machine m) {
-        long held = m.bounds().offsets() == 0 ? 0 : m.file().entries().size();
+        boolean hasShmemFile = m.bounds().offsets() != 0;
+        long held = hasShmemFile ? m.file().entries().size() : 0;
         for (int id = 0; id < m.bounds().mms(); id++) {
             Mm mm = m.mms().get(MmId.of(id));
             if (mm != null && !mm.exiting()) {
                 held += 1 + mm.vmas().size() + mm.pins().size();
             }
         }
-        // From the most significant field to the least: held, work, and the slots.
         return (held << (2 * FIELD_BITS)) + ((long) stepsUntilIdle(m) << FIELD_BITS) + workOfSlots(m);
     }
 
     /**
-     * Roughly the steps until no call, folio lock, writeback or swapoff is in progress. The result is 0 exactly if
-     * {@link Finishing#unfinished} is empty.
+     * Roughly the number of steps until the machine is idle: no call, folio lock, writeback or swapoff is in progress.
+     * The result is 0 if and only if the machine is idle.
      */
     public static int stepsUntilIdle(Machine m) {
         int work = 0;
@@ -74,8 +79,9 @@ public final class RemainingWork {
     }
 
     /**
-     * Roughly the steps that a process's call still needs. The exact values do not matter: each only has to be
-     * positive, and should fall as the call goes on.
+     * Roughly the number of steps that a process's call still needs; 0 without a call. The constants below are not
+     * exact counts. They only keep the result positive, and make it fall as the call goes on. A call that walks the
+     * address space has reached the virtual page {@code next()}.
      *
      * @param vas the number of virtual pages in an address space
      */
@@ -86,12 +92,13 @@ public final class RemainingWork {
         } else if (call instanceof Call.Forking fork) {
             return 1 + vas - fork.next().index();
         } else if (call instanceof Call.Protecting mprotect) {
-            // A PTE is cleared in one step, and set in the next.
-            return 2 * (vas - mprotect.next().index()) + (mprotect.clearing() ? 1 : 2);
+            // A page can take two steps: one begins to clear its tags, and the next sets its PTE.
+            int workAtCurrentPage = mprotect.clearing() ? 1 : 2;
+            return 2 * (vas - mprotect.next().index()) + workAtCurrentPage;
         } else if (call instanceof Call.Moving mremap) {
             Va next = mremap.next();
-            // While PTEs move, the work falls as the next address rises. When no PTEs are moving, next is null, and the
-            // work is higher than at any address.
+            // An mremap first unmaps its destination, and next is null during that phase. Then it moves the PTEs. The
+            // first phase must count as more work than any point of the second.
             if (next == null) {
                 return 3 + vas + mm.ptes().size();
             }
@@ -100,7 +107,7 @@ public final class RemainingWork {
             // A swap-in without a page needs one more step, to read the page.
             return fault.page() == null ? 3 : 2;
         } else if (call instanceof Call.Reserving fault) {
-            // A fault that reserves tag storage has a limited number of tries.
+            // This fault reserves memory for a page's tags, and gives up after Storage.TRIES failed tries.
             return 2 + Storage.TRIES - fault.tries();
         }
         return call == null ? 0 : 1;

@@ -18,9 +18,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Formats specification values for diffs, counterexample files and tables. */
+/** Formats the values of the specification's state as short text, for diffs, counterexample files and tables. */
 public final class ValueText {
-    /** Rare flags, printed only when set. */
+    /** The names of boolean record components that are rarely true. They are printed only when they are true. */
     private static final Set<String> RARE = Set.of(
             "allocating",
             "dontCopy",
@@ -54,14 +54,20 @@ public final class ValueText {
                     ? "none"
                     : collection.stream().map(ValueText::text).collect(Collectors.joining("; "));
         }
-        return value instanceof Record r && !(value instanceof Op.Alloc) ? recordText(r) : value.toString();
+        // Op.Alloc is a record too, but has a short text of its own.
+        boolean printsComponents = value instanceof Record && !(value instanceof Op.Alloc);
+        return printsComponents ? recordText((Record) value) : value.toString();
     }
 
-    /** The result that a counterexample file records as this text; null if the text is no result. */
+    /**
+     * Parses the result of a step, such as {@code ok} or {@code failed EAGAIN}. Returns null if the text is no result.
+     * It works by listing the possible results, and picking the result that prints as this text.
+     */
     public static @Nullable Result parseResult(String text) {
         List<Result> candidates = new ArrayList<>(List.of(Result.OK));
         Stream.of(Errno.values()).map(Result.Failed::new).forEach(candidates::add);
         Stream.of(Rejection.values()).map(Result.Rejected::new).forEach(candidates::add);
+        // A returned value is printed as up to eight hex digits.
         if (text.matches("[0-9a-f]{1,8}")) {
             candidates.add(new Result.Value(Integer.parseUnsignedInt(text, 16)));
         }
@@ -86,7 +92,10 @@ public final class ValueText {
         return text.toString();
     }
 
-    /** Whether a component has its usual value, and is left out: no file offset, a young PTE, or a rare flag unset. */
+    /**
+     * Whether a component has its usual value, and so is not printed. The usual values are a null file offset, the
+     * access flag of a young PTE, and false for a flag in {@link #RARE}.
+     */
     private static boolean isDefault(RecordComponent component, @Nullable Object value) {
         if (value == null) {
             return component.getType() == Offset.class;
