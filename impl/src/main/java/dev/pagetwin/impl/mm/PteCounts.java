@@ -5,11 +5,13 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
 /**
  * Counts the PTEs of each kind (mapped, swap entry, migration entry), so that a scan of the page tables can skip ranges
- * without the kind that it looks for. There are counters for each <em>block</em> of 512 PTEs, and for each
- * <em>group</em> of 128 blocks. {@link PageTables} reports every write, and {@code RepCheck} recounts.
+ * without the kind that it looks for. {@link PageTables} keeps all PTEs in one array, and reports every write to this
+ * class. Throughout, {@code at} is an index into that array.
  *
- * <p>Each block or group has four consecutive counters, indexed by kind. The counter for {@link #EMPTY} is updated like
- * the others, to save a branch, but means nothing and is never read. Throughout, {@code at} is the index of a PTE.
+ * <p>There are counters for each <em>block</em> of 512 PTEs, and for each <em>group</em> of 128 blocks. Each block or
+ * group has four consecutive counters, indexed by kind. For example, PTE 600 is in block 1, so it is counted in
+ * {@code blocks[4 + SWAP]} if it is a swap entry. The counter for {@link #EMPTY} is updated like the others, to save a
+ * branch, but means nothing and is never read.
  */
 final class PteCounts {
     /** The kind of {@code pte_none}. */
@@ -21,7 +23,7 @@ final class PteCounts {
     static final int SWAP = 2;
     static final int MIGRATION = 3;
 
-    /** A set of kinds is a bit mask, with one bit for each kind. A scan takes the set that it looks for. */
+    /** The set that holds only {@link #MAPPED}. A set of kinds is a bit mask, with one bit for each kind. */
     static final int MAPPED_MASK = 1 << MAPPED;
 
     static final int SWAP_MASK = 1 << SWAP;
@@ -43,41 +45,42 @@ final class PteCounts {
     /** Scratch counters for {@link #malformed}, allocated on first use. */
     private @MonotonicNonNull PteCounts recounted;
 
-    PteCounts(int words) {
-        // Both divisions round up.
-        int blockCount = ((words - 1) >> BLOCK_SHIFT) + 1;
-        int groupCount = ((words - 1) >> GROUP_SHIFT) + 1;
+    PteCounts(int pteCount) {
+        // Divide by the size of a block and of a group, rounding up.
+        int blockCount = ((pteCount - 1) >> BLOCK_SHIFT) + 1;
+        int groupCount = ((pteCount - 1) >> GROUP_SHIFT) + 1;
         blocks = new short[blockCount << KIND_BITS];
         groups = new int[groupCount << KIND_BITS];
     }
 
-    static int kind(long word) {
-        if (word == PteCodec.NONE) {
+    static int kind(long pte) {
+        if (pte == PteCodec.NONE) {
             return EMPTY;
         }
-        if (PteCodec.isMapped(word)) {
+        if (PteCodec.isMapped(pte)) {
             return MAPPED;
         }
-        return PteCodec.swapType(word) < PteCodec.FIRST_RESERVED_TYPE ? SWAP : MIGRATION;
+        // As in Linux, a migration entry looks like a swap entry, but has one of the reserved swap types.
+        return PteCodec.swapType(pte) < PteCodec.FIRST_RESERVED_TYPE ? SWAP : MIGRATION;
     }
 
     /** Accounts for a PTE write. */
     void changed(int at, long oldPte, long newPte) {
-        int from = kind(oldPte);
-        int to = kind(newPte);
-        if (from != to) {
-            changeKind(at, from, to, /* count= */ 1);
+        int oldKind = kind(oldPte);
+        int newKind = kind(newPte);
+        if (oldKind != newKind) {
+            changeKind(at, oldKind, newKind, /* count= */ 1);
         }
     }
 
-    /** Accounts for {@code count} PTEs of one block changing kind. */
-    void changeKind(int at, int from, int to, int count) {
+    /** Records that {@code count} PTEs in the block that contains {@code at} have changed their kind. */
+    void changeKind(int at, int oldKind, int newKind, int count) {
         int block = firstCounterOfBlock(at);
         int group = firstCounterOfGroup(at);
-        blocks[block | from] -= (short) count;
-        blocks[block | to] += (short) count;
-        groups[group | from] -= count;
-        groups[group | to] += count;
+        blocks[block | oldKind] -= (short) count;
+        blocks[block | newKind] += (short) count;
+        groups[group | oldKind] -= count;
+        groups[group | newKind] += count;
     }
 
     /** The index in {@link #blocks} of the four counters for a PTE. OR it with a kind to select a counter. */
@@ -90,31 +93,34 @@ final class PteCounts {
         return (at >> GROUP_SHIFT) << KIND_BITS;
     }
 
-    /** Recounts all PTEs. */
-    void recount(long[] words) {
+    /** Computes all counters afresh from the array of PTEs. */
+    void recount(long[] ptes) {
         Arrays.fill(blocks, (short) 0);
         Arrays.fill(groups, 0);
-        for (int from = 0; from < words.length; from += 1 << BLOCK_SHIFT) {
+        for (int blockStart = 0; blockStart < ptes.length; blockStart += 1 << BLOCK_SHIFT) {
             int mapped = 0;
             int swapped = 0;
             int migrating = 0;
-            int end = Math.min(words.length, from + (1 << BLOCK_SHIFT));
-            for (int at = from; at < end; at++) {
-                int kind = kind(words[at]);
+            int end = Math.min(ptes.length, blockStart + (1 << BLOCK_SHIFT));
+            for (int at = blockStart; at < end; at++) {
+                int kind = kind(ptes[at]);
                 mapped += kind == MAPPED ? 1 : 0;
                 swapped += kind == SWAP ? 1 : 0;
                 migrating += kind == MIGRATION ? 1 : 0;
             }
-            changeKind(from, EMPTY, MAPPED, mapped);
-            changeKind(from, EMPTY, SWAP, swapped);
-            changeKind(from, EMPTY, MIGRATION, migrating);
+            changeKind(blockStart, EMPTY, MAPPED, mapped);
+            changeKind(blockStart, EMPTY, SWAP, swapped);
+            changeKind(blockStart, EMPTY, MIGRATION, migrating);
         }
     }
 
-    /** The first index from {@code from} whose block has one of these kinds, or {@code end + 1}. */
-    int skipEmptyBlocks(int from, int end, int kinds) {
-        int at = from;
-        while (at <= end) {
+    /**
+     * Skips the blocks that have no PTE of the wanted {@code kinds}. Returns the first index from {@code first} to
+     * {@code last} that lies in any other block, or {@code last + 1} if there is no such index.
+     */
+    int skipEmptyBlocks(int first, int last, int kinds) {
+        int at = first;
+        while (at <= last) {
             int group = firstCounterOfGroup(at);
             int block = firstCounterOfBlock(at);
             if (!hasAnyOf(groups[group | MAPPED], groups[group | SWAP], groups[group | MIGRATION], kinds)) {
@@ -127,21 +133,21 @@ final class PteCounts {
                 return at;
             }
         }
-        return end + 1;
+        return last + 1;
     }
 
-    /** Whether one of the three counters is not 0 and its kind is in the set {@code kinds}. */
+    /** Whether a block or group with these three counts has a PTE whose kind is in the set {@code kinds}. */
     private static boolean hasAnyOf(int mapped, int swap, int migration, int kinds) {
         return ((kinds & MAPPED_MASK) != 0 && mapped != 0)
                 || ((kinds & SWAP_MASK) != 0 && swap != 0)
                 || ((kinds & MIGRATION_MASK) != 0 && migration != 0);
     }
 
-    /** Describes an inconsistent counter, or returns an empty string. */
-    String malformed(long[] words) {
-        PteCounts actual = recounted == null ? new PteCounts(words.length) : recounted;
+    /** Checks the counters against a recount of the PTEs. Describes the first wrong counter, or returns "". */
+    String malformed(long[] ptes) {
+        PteCounts actual = recounted == null ? new PteCounts(ptes.length) : recounted;
         recounted = actual;
-        actual.recount(words);
+        actual.recount(ptes);
         for (int i = 0; i < blocks.length; i++) {
             int kind = i % (1 << KIND_BITS);
             if (kind != EMPTY && blocks[i] != actual.blocks[i]) {

@@ -3,14 +3,23 @@ package dev.pagetwin.impl.mm;
 import dev.pagetwin.spec.id.ForkAdvice;
 import dev.pagetwin.spec.id.Prot;
 
-/** The attributes of a VMA ({@code vm_flags}), one byte for each of its pages; 0 where there is no VMA. */
+/**
+ * Packs the attributes of a VMA ({@code vm_flags}) into one byte. The model has no VMA objects: it stores such a byte
+ * for each virtual page. A method that changes flags returns the new byte.
+ */
 public final class VmaFlags {
+    /** The flags of a page that lies in no VMA. */
     public static final byte NONE = 0;
 
+    /** Bit 0 is set in every VMA, so that the flags of a VMA never equal {@link #NONE}. */
     private static final int MAPPED = 1;
+
+    // Bits 1 and 2 hold the protection, as the ordinal of a Prot.
     private static final int PROT_SHIFT = 1;
     private static final int PROT_MASK = 3;
     private static final Prot[] PROTS = Prot.values();
+
+    // Bits 3 to 7 are VM_MTE (the VMA has memory tags), VM_SHARED, VM_LOCKED, VM_DONTCOPY and VM_WIPEONFORK.
     private static final int MTE = 1 << 3;
     private static final int SHARED = 1 << 4;
     private static final int LOCKED = 1 << 5;
@@ -21,7 +30,7 @@ public final class VmaFlags {
 
     /** The flags of a private VMA. */
     public static byte of(Prot prot, boolean mte) {
-        return (byte) (MAPPED | prot.ordinal() << PROT_SHIFT | (mte ? MTE : 0));
+        return (byte) (MAPPED | (prot.ordinal() << PROT_SHIFT) | (mte ? MTE : 0));
     }
 
     /** The flags of a shared shmem VMA. */
@@ -39,6 +48,7 @@ public final class VmaFlags {
         return (byte) (value ? flags | LOCKED : flags & ~LOCKED);
     }
 
+    /** Whether {@code VM_LOCKED} is set. */
     public static boolean locked(byte flags) {
         return (flags & LOCKED) != 0;
     }
@@ -62,11 +72,12 @@ public final class VmaFlags {
         return (flags & WIPEONFORK) != 0;
     }
 
-    /** Whether fork copies PTEs ({@code dup_mmap}, {@code vma_needs_copy}). */
+    /** Whether fork copies the VMA's PTEs to the child ({@code dup_mmap}, {@code vma_needs_copy}). */
     public static boolean copied(byte flags) {
         return (flags & (SHARED | DONTCOPY | WIPEONFORK)) == 0;
     }
 
+    /** Whether the page lies in a VMA. This says nothing about its PTE. */
     public static boolean mapped(byte flags) {
         return (flags & MAPPED) != 0;
     }
@@ -75,6 +86,7 @@ public final class VmaFlags {
         return PROTS[(flags >> PROT_SHIFT) & PROT_MASK];
     }
 
+    /** Whether {@code VM_SHARED} is set. */
     public static boolean shared(byte flags) {
         return (flags & SHARED) != 0;
     }

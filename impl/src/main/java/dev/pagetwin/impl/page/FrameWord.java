@@ -1,16 +1,19 @@
 package dev.pagetwin.impl.page;
 
 /**
- * Tests and updates a <em>word</em>, the packed {@code struct page} that {@link FrameWords} lays out, for the fast
- * loops of the bulk operations. A bulk operation is a whole system call over many pages, and its fast loops avoid a
- * method call for each field. One comparison tests several fields, and one addition changes both counts, the refcount
- * and the mapcount. A predicate accepts only the common case. For any other case, the caller falls back to
- * {@link Frames}.
+ * Tests and updates a <em>word</em>: a {@code struct page} packed into one long. A word holds the flags below and the
+ * fields that {@link FrameWords} defines, such as the folio's order, its swap cache slot, and two <em>counts</em> of 8
+ * bits each, the refcount and the mapcount.
+ *
+ * <p>These methods serve the fast loops that run a system call over many pages. They handle several fields at once: one
+ * comparison tests them, and one addition changes both counts. A test accepts only the common case. If it fails, the
+ * caller handles the page with the slower methods of {@link Frames}. An update returns the new word.
  */
 public final class FrameWord {
+    // The flags. Most stand for the Linux page flag of the same name.
     static final int ALLOCATED = 1;
 
-    /** A migration destination has replaced the folio. */
+    /** The folio is the source of a migration, and the destination has already replaced it. */
     static final int MOVED = 1 << 1;
 
     static final int DIRTY = 1 << 2;
@@ -25,21 +28,22 @@ public final class FrameWord {
     /** A free frame with no stale flags or data. */
     public static final long UNUSED = 0;
 
-    /** One reference and one mapping. */
+    /** A word with refcount 1 and mapcount 1. Adding it to a word increments both counts. */
     private static final long ONE_OF_EACH_COUNT = FrameWords.ONE_REFERENCE + FrameWords.ONE_MAPPING;
 
-    /** All bits of a count but the lowest: one of these bits is set exactly if the count is 2 or more. */
+    /** All bits of the refcount but the lowest. One of them is set exactly if the refcount is 2 or more. */
     private static final long SEVERAL_REFERENCES = 0xfeL << FrameWords.REFCOUNT_SHIFT;
 
+    /** The same for the mapcount. */
     private static final long SEVERAL_MAPPINGS = 0xfeL << FrameWords.MAPCOUNT_SHIFT;
 
-    /** The top bit of each count. While both are clear, a change by one stays within the packed fields. */
+    /** The top bit of each count. If both bits are clear, the counts are below 128, and adding 1 cannot overflow. */
     private static final long COUNT_TOP_BITS = 0x80L << FrameWords.REFCOUNT_SHIFT | 0x80L << FrameWords.MAPCOUNT_SHIFT;
 
     /** The fields that are all 0 for an order-0 page outside the swap cache. */
     private static final long LARGE_OR_CACHED = FrameWords.ORDER | FrameWords.SLOT;
 
-    /** The fields that {@link #isPrivate} tests. Apart from the two counts, they must be 0. */
+    /** The fields that {@link #isPrivate} tests: both counts must be 1, and the other fields 0. */
     private static final long PRIVATE_MASK =
             LARGE_OR_CACHED | FrameWords.LOCK | FrameWords.COUNTS | LAZY_FREE | WRITEBACK | MOVED;
 
@@ -47,16 +51,22 @@ public final class FrameWord {
 
     // ---- fork
 
-    /** The mask for {@link #canShare}. Requires {@code PG_mte_tagged} if the new PTE allows tag access. */
+    /**
+     * Builds the mask for {@link #canShare}.
+     *
+     * @param exposesTags whether the child's PTE gives access to the page's memory tags
+     */
     public static long shareMask(boolean exposesTags) {
         return FrameWords.ORDER | COUNT_TOP_BITS | (exposesTags ? MTE_TAGGED : 0);
     }
 
     /**
-     * Whether the page is order-0 and can gain a mapping without count overflow or tag initialisation. Of the bits in
-     * the mask, only {@code PG_mte_tagged} must be set, and the others must be clear.
+     * Whether fork can share the page by simply applying {@link #shared}. The page must have order 0, and both counts
+     * must be below 128. If the mask contains {@code MTE_TAGGED}, the page must also have that flag, which says that
+     * its tags are initialised.
      */
     public static boolean canShare(long word, long shareMask) {
+        // Within the mask, MTE_TAGGED must be set and all other bits must be clear.
         return (word & shareMask) == (shareMask & MTE_TAGGED);
     }
 
@@ -87,15 +97,17 @@ public final class FrameWord {
 
     // ---- mprotect
 
-    /** The mask for {@link #hasRequiredBits}, given the access that the new PTE allows. */
+    /**
+     * Builds the mask for {@link #hasRequiredBits}.
+     *
+     * @param exposesTags whether the new PTE gives access to memory tags, so that the page needs {@code MTE_TAGGED}
+     * @param writable whether the new PTE is writable, so that the page needs {@code ANON_EXCLUSIVE}
+     */
     public static long requiredBits(boolean exposesTags, boolean writable) {
         return FrameWords.ORDER | (exposesTags ? MTE_TAGGED : 0) | (writable ? ANON_EXCLUSIVE : 0);
     }
 
-    /**
-     * Whether the page is order-0, and has each of the flags {@code MTE_TAGGED} and {@code ANON_EXCLUSIVE} that is in
-     * the {@link #requiredBits} mask.
-     */
+    /** Whether the page has order 0, and has the flags that its new PTE needs according to {@link #requiredBits}. */
     public static boolean hasRequiredBits(long word, long requiredBits) {
         // Within the mask, the two flags must be set and the order field must be 0.
         return (word & requiredBits) == (requiredBits & (MTE_TAGGED | ANON_EXCLUSIVE));
@@ -103,7 +115,7 @@ public final class FrameWord {
 
     // ---- new pages
 
-    /** The state of a new page with one mapping. */
+    /** The word of a new page that one PTE maps. {@code data}, 0 to 15, stands for the page's whole content. */
     public static long mapped(boolean exclusive, boolean dirty, int data) {
         long flags = ALLOCATED | (exclusive ? ANON_EXCLUSIVE : 0) | (dirty ? DIRTY : 0);
         return flags | ONE_OF_EACH_COUNT | (long) data << FrameWords.DATA_SHIFT;
@@ -126,7 +138,11 @@ public final class FrameWord {
 
     // ---- swap-out
 
-    /** Whether the page is order-0, unlocked, swappable and referenced only by one PTE. */
+    /**
+     * Whether the page is a simple case for swap-out. As for {@link #isSole}, it has order 0, is outside the swap
+     * cache, and is referenced only by one PTE. In addition, it is not locked, lazyfree, under writeback or migrated
+     * away.
+     */
     public static boolean isPrivate(long word) {
         return (word & PRIVATE_MASK) == ONE_OF_EACH_COUNT;
     }

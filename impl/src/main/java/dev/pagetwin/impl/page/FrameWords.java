@@ -5,17 +5,18 @@ import dev.pagetwin.impl.Snapshot;
 import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
 
 /**
- * Each {@code struct page} packed into one long, so that an access costs at most one cache miss.
+ * Stores the {@code struct page} of every page frame. Each is packed into one long, its <em>word</em>, so that an
+ * access costs at most one cache miss.
  *
  * <table>
  *   <caption>Bit layout</caption>
  *   <tr><th>bits</th><th>field</th></tr>
- *   <tr><td>0 to 7</td><td>flags</td></tr>
+ *   <tr><td>0 to 7</td><td>flags, which {@link FrameWord} defines</td></tr>
  *   <tr><td>8 to 11</td><td>the order of its folio</td></tr>
- *   <tr><td>12 to 14</td><td>folio lock owner</td></tr>
+ *   <tr><td>12 to 14</td><td>which kernel path, such as reclaim, holds the folio lock</td></tr>
  *   <tr><td>15</td><td>{@code PageKsm}</td></tr>
- *   <tr><td>16 to 19</td><td>data</td></tr>
- *   <tr><td>20 to 27</td><td>{@code _refcount}; {@value #OVERFLOWED} means that it is in the overflow map</td></tr>
+ *   <tr><td>16 to 19</td><td>data: a value that stands for the page's whole content</td></tr>
+ *   <tr><td>20 to 27</td><td>{@code _refcount}, or {@value #OVERFLOWED} if it does not fit</td></tr>
  *   <tr><td>28 to 35</td><td>{@code _mapcount}, likewise</td></tr>
  *   <tr><td>36 to 63</td><td>swap cache slot plus 1, or 0</td></tr>
  * </table>
@@ -23,8 +24,8 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
  * <p>For example, the word 0x10150081 is an order-0 page that one PTE maps: mapcount 1, refcount 1, data 5, and the
  * flags 0x81, allocated and exclusive. {@link Frames} is the interface to these words for the rest of the kernel.
  *
- * <p>The word of a frame that was never used is 0. Only this class updates the overflow markers and maps;
- * {@code FrameWordsTest} compares all fields with plain integers.
+ * <p>A count that does not fit in its 8 bits is kept in an <em>overflow map</em> from PFN to count. Only this class
+ * updates these maps. The word of a frame that was never used is 0.
  */
 final class FrameWords {
     /** The highest slot that fits in the field. */
@@ -70,8 +71,8 @@ final class FrameWords {
     /** The number of frames in large folios. */
     private int largeFrames;
 
-    FrameWords(int n) {
-        words = new long[n];
+    FrameWords(int frameCount) {
+        words = new long[frameCount];
     }
 
     int order(int pfn) {

@@ -15,10 +15,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The physical memory of the simulated kernel: all page frames, each with its {@code struct page}, its data and its
- * memory tags. One value, 0 to 15, stands for the whole data of a page. A page has one 4-bit tag for each
- * <em>granule</em>, the unit of memory that arm64's Memory Tagging Extension (MTE) tags. <em>Packed</em> tags are
- * stored two to a byte. Freeing a frame zeroes its data but, as on hardware, leaves stale tags. Only the flag {@code
- * PG_mte_tagged} says whether the tags are valid.
+ * memory tags. One value, 0 to 15, stands for the whole data of a page. A page is divided into <em>granules</em>, and
+ * each granule has a 4-bit tag. In an array named {@code packed}, tags are stored two to a byte. Freeing a frame zeroes
+ * its data but, as on hardware, leaves stale tags. Only the flag {@code PG_mte_tagged} says whether the tags are valid.
  *
  * <p>A folio is 2^order aligned frames. The first frame, the head page, holds the folio's refcount, lock, dirty flag,
  * swap cache slot and migration destination. The accessors for these fields accept any page of the folio. Mapcounts,
@@ -37,13 +36,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * slot       8    -    -    -    slot(6) returns 8 + 2
  * </pre>
  *
- * <p>The kernel's code paths reach this class as {@code k.frames}. Its methods come in this order: allocation and
- * references, shortcuts for bulk operations, folio state, dynamic tag storage, tags, and snapshots (saved copies of the
- * state, to which the checker can return).
+ * <p>Some machines have <em>dynamic tag storage</em>: the tags of a page are stored in another frame, which the kernel
+ * may also lend out for data. The kernel must <em>reserve</em> that frame before it writes tags. If the kernel uses a
+ * frame for tags and data at once, this class corrupts the tags or the data, as hardware would.
  *
- * <p>With <em>dynamic tag storage</em>, the tags of a page are stored in another frame, which the kernel may also use
- * for data. The kernel must <em>reserve</em> that frame before it writes tags. If the kernel uses a frame for both at
- * once, this class corrupts the tags or the data, as hardware would.
+ * <p>The methods come in this order: allocation and references, shortcuts for loops over many pages, folio state,
+ * dynamic tag storage, tags, and snapshots (saved copies of the state, to which the checker can return).
  */
 public final class Frames {
     // Short names for the flag bits of a word.
@@ -53,8 +51,8 @@ public final class Frames {
     private static final int MOVED = FrameWord.MOVED;
 
     /**
-     * Marks a migration destination to which nothing was copied yet. {@link #MOVED} is set only on a source, so the two
-     * flags can share a bit.
+     * Marks the destination of a migration until the source is copied to it. This flag shares its bit with
+     * {@link #MOVED}: on a destination the bit means {@code AWAITS_COPY}, and on a source it means {@code MOVED}.
      */
     private static final int AWAITS_COPY = MOVED;
 
@@ -99,12 +97,14 @@ public final class Frames {
     /** Whether all tag storage was set aside for tags at boot, so that no page needs a reservation. */
     private boolean carvedOut;
 
-    /**
-     * Is told of allocations and of writes to tags, so that the checker can test their order. Null if nobody checks.
-     */
+    /** The checker's observer, which is told of allocations and tag writes and checks their order. May be null. */
     private @Nullable HardwareListener listener;
 
-    /** @throws IllegalArgumentException if the geometry has more swap slots than a frame's word can number */
+    /**
+     * Creates the frames, all free, for a machine with the sizes in {@code geometry}.
+     *
+     * @throws IllegalArgumentException if the machine's highest swap slot does not fit in a word's slot field
+     */
     public Frames(Geometry geometry) {
         int frameCount = geometry.frames();
         granules = geometry.granules();
@@ -161,7 +161,8 @@ public final class Frames {
     /**
      * Splits the folio with the head page {@code pfn} into folios of this order. Each new folio gets one reference, for
      * the task that does the split. If the folio is in the swap cache, each new folio also gets one reference for each
-     * of its pages.
+     * of its pages. For example, a folio of 4 pages in the swap cache has the refcount 1 + 4. Splitting it to order 1
+     * gives two folios with the refcount 1 + 2.
      */
     public void split(@PfnNo int pfn, int order) {
         int size = 1 << order;
@@ -254,7 +255,7 @@ public final class Frames {
         setFlag(pfn, ANON_EXCLUSIVE, value);
     }
 
-    /** The folio's pin count, as tested by {@code page_maybe_dma_pinned}. */
+    /** The number of pins ({@code pin_user_pages}) on the folio. */
     public int pincount(@PfnNo int pfn) {
         return pincount.get(head(pfn));
     }
@@ -267,9 +268,9 @@ public final class Frames {
         pincount.set(head(pfn), pincount(pfn) + delta);
     }
 
-    // ---- shortcuts for the bulk operations, which run a system call over many order-0 pages at once
+    // ---- shortcuts for bulk operations: loops that run a system call over many order-0 pages at once
 
-    /** Whether a listener is set. Bulk operations then avoid their shortcuts, which do not report everything to it. */
+    /** Whether a listener is set. If so, bulk operations must avoid the shortcuts that would not notify it. */
     public boolean hasListener() {
         return listener != null;
     }
@@ -325,7 +326,10 @@ public final class Frames {
         return (words[pfn] & (FrameWords.ORDER | FrameWords.SLOT)) == 0;
     }
 
-    /** Whether the page is order-0, unlocked, swappable and referenced only by one PTE. */
+    /**
+     * Whether the page is a simple case for swap-out: it has order 0, is outside the swap cache, and is referenced only
+     * by one PTE. It must not be locked, pinned, lazyfree, under writeback or migrated away.
+     */
     public boolean isPrivate(@PfnNo int pfn) {
         return FrameWord.isPrivate(words[pfn]) && pincount.get(pfn) == 0;
     }
@@ -345,7 +349,7 @@ public final class Frames {
 
     /**
      * Sets all tags of the page, as user space would with one tag store for each granule. Unlike {@link #writeTags},
-     * this is not reported as a write of the whole page by the kernel.
+     * this does not tell the listener that the kernel has initialised the page's tags.
      */
     public void setTags(@PfnNo int pfn, byte[] packed) {
         tags.write(pfn, packed);
@@ -354,7 +358,7 @@ public final class Frames {
 
     // ---- folio state
 
-    /** Which kernel path, such as reclaim or migration, holds the folio lock. This only reads the lock. */
+    /** The holder of the folio lock: a kernel path such as reclaim or migration, or {@code NONE}. */
     public FolioLock lock(@PfnNo int pfn) {
         return LOCKS[structPages.lock(head(pfn))];
     }
@@ -376,7 +380,7 @@ public final class Frames {
 
     /** Whether the migration destination has replaced the folio. */
     public boolean moved(@PfnNo int pfn) {
-        // MOVED shares its bit with AWAITS_COPY, so the bit does not count on a folio that is itself a destination.
+        // On the destination of a migration, the same bit means AWAITS_COPY.
         return hasFlag(head(pfn), MOVED) && lock(pfn) != FolioLock.DESTINATION;
     }
 
@@ -387,8 +391,8 @@ public final class Frames {
     }
 
     /**
-     * Sets whether the migration destination with the head page {@code to} still awaits its copy. Clear this mark
-     * before unlocking the destination, or {@link #moved} would take the shared bit for {@code MOVED}.
+     * Sets or clears {@code AWAITS_COPY} on {@code to}, the head page of a migration destination. Clear the flag before
+     * unlocking the destination: {@link #moved} recognises a destination by its lock, and would misread the bit.
      */
     public void setEmpty(@PfnNo int to, boolean value) {
         setFlag(to, AWAITS_COPY, value);
@@ -503,8 +507,8 @@ public final class Frames {
             int offset = frame - region.tagStart();
             boolean isTagStorageOfRegion = offset >= 0 && offset < region.tagPages();
             if (isTagStorageOfRegion) {
-                // One frame of tag storage holds the tags of ratio() consecutive data pages. The last of these pages
-                // may lie beyond the region, which holds() tests.
+                // One frame of tag storage holds the tags of ratio() consecutive data pages. The loop stops early if
+                // the region's data pages end before that.
                 int firstDataPage = region.memStart() + offset * region.ratio();
                 for (int pfn = firstDataPage; pfn < firstDataPage + region.ratio() && region.holds(pfn); pfn++) {
                     corruptTags(Ids.pfn(pfn));
@@ -515,7 +519,10 @@ public final class Frames {
 
     private void corruptTags(@PfnNo int pfn) {
         // Only the tags of a tagged page are valid, so only they can be corrupted.
-        for (int granule = 0; tagged(pfn) && granule < granules; granule++) {
+        if (!tagged(pfn)) {
+            return;
+        }
+        for (int granule = 0; granule < granules; granule++) {
             tags.set(pfn, granule, GARBAGE);
         }
     }
@@ -529,6 +536,7 @@ public final class Frames {
             return;
         }
         for (TagRegion region : regions) {
+            // The frame that stores the page's tags, if the page belongs to this region.
             int storageFrame = region.tagStart() + (pfn - region.memStart()) / region.ratio();
             if (region.holds(pfn) && !isFree(Ids.pfn(storageFrame))) {
                 structPages.setData(storageFrame, GARBAGE);
@@ -599,8 +607,8 @@ public final class Frames {
     }
 
     /**
-     * {@code set_page_mte_tagged}: sets {@code PG_mte_tagged}, and {@code PG_mte_lock} too. The lock bit then stays
-     * set, and only means that nobody else may initialise the tags.
+     * {@code set_page_mte_tagged}: sets {@code PG_mte_tagged}, and {@code PG_mte_lock} too. A task sets
+     * {@code PG_mte_lock} to win the right to initialise the tags. The bit stays set, so that nobody does it again.
      */
     public void setTagged(@PfnNo int pfn) {
         setFlag(pfn, MTE_BITS, true);

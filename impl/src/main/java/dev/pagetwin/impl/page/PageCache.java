@@ -9,8 +9,9 @@ import dev.pagetwin.spec.id.SlotNo;
 import java.util.Arrays;
 
 /**
- * The page cache of the shmem file ({@code i_pages}), and each page's offset in the file ({@code folio->index}). Both
- * are empty if there is no file.
+ * The page cache of the model's one shmem file. Maps each offset in the file, counted in pages, to a page or a swap
+ * entry ({@code i_pages}). Also maps each page back to its offset ({@code folio->index}). Both maps are empty if the
+ * machine has no file.
  */
 public final class PageCache {
     private static final int HOLE = -1;
@@ -19,7 +20,7 @@ public final class PageCache {
     /** For each offset: {@link #HOLE}, {@code pfn << 1} for a page, or {@code slot << 1 | 1} for a swap entry. */
     private final int[] entries;
 
-    /** For each frame: its offset, or {@link #NO_OFFSET}. */
+    /** For each frame: its offset, or {@link #NO_OFFSET}. Has length 0 if there is no file. */
     private final SparseIntArray index;
 
     public PageCache(Geometry geometry) {
@@ -28,7 +29,7 @@ public final class PageCache {
         Arrays.fill(entries, HOLE);
     }
 
-    /** Whether the offset is a hole. */
+    /** Whether the offset is a hole: the file has neither a page nor a swap entry there. */
     public boolean hole(int offset) {
         return entries[offset] == HOLE;
     }
@@ -42,7 +43,7 @@ public final class PageCache {
         return hole(offset) || isSwapEntry(offset) ? Ids.NO_PFN : Ids.pfn(entries[offset] >> 1);
     }
 
-    /** The slot at the offset, or {@link Ids#NO_SLOT}. */
+    /** The slot of the swap entry at the offset, or {@link Ids#NO_SLOT}. */
     public @SlotNo int slot(int offset) {
         return isSwapEntry(offset) ? Ids.slot(entries[offset] >> 1) : Ids.NO_SLOT;
     }
@@ -105,7 +106,8 @@ public final class PageCache {
             // The PFN or the slot, without the bit that says which it is.
             int number = entries[i] >> 1;
             int limit = isSwapEntry(i) ? geometry.slots() : geometry.frames();
-            if (entries[i] < HOLE || (!hole(i) && number >= limit)) {
+            boolean isOutOfRange = entries[i] < HOLE || (!hole(i) && number >= limit);
+            if (isOutOfRange) {
                 return "offset " + i + ": PFN or slot out of range";
             }
             if (page(i) != Ids.NO_PFN && index.get(page(i)) != i) {

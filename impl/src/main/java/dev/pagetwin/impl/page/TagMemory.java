@@ -8,23 +8,23 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * The memory tags (MTE) of all page frames, at 4 bits per granule. As on hardware, freed frames keep their tags. There
- * are two forms, and {@code TagMemoryTest} checks that they behave the same.
+ * The memory tags (MTE) of all page frames. A page is divided into <em>granules</em>, and each granule has a 4-bit tag.
+ * As on hardware, freed frames keep their tags. The size of the machine decides how the tags are stored.
  *
- * <p>A small kernel keeps all tags in one <em>flat</em> array.
+ * <p>A small machine keeps all tags in one <em>flat</em> array.
  *
- * <p>That array would be too big for a large kernel, where most pages have the same tag throughout. So a large kernel
- * stores only one tag for a <em>uniform</em> page, whose granules all have that tag. Any other page
- * has a <em>slab object</em>: a numbered piece of a large byte array (a <em>chunk</em>) with all its tags. The object
- * is allocated when a granule first gets a different tag. It is freed when a write of the whole page, or of its last
- * granule, leaves the page uniform. Free objects form a list, linked through their first bytes.
+ * <p>That array would be too big for a large machine. But most pages are <em>uniform</em>: all their granules have the
+ * same tag. So a large machine stores only that one tag for a uniform page. Any other page keeps all its tags in a
+ * <em>slab object</em>, which is a numbered piece of a large byte array, a <em>chunk</em>. The object is allocated when
+ * a granule first gets a different tag. It is freed when a write of the whole page, or of its last granule, leaves the
+ * page uniform. Free objects form a list, linked through their first bytes.
  *
- * <p>For example, in a large kernel a page whose granules all have tag 3 has the entry -4 in {@link #objectOrTag}. A
+ * <p>For example, in a large machine a page whose granules all have tag 3 has the entry -4 in {@link #objectOrTag}. A
  * store of tag 7 to one granule allocates a slab object, say number 0, fills it with tag 3 and writes the 7. The entry
  * is then 0. Zeroing the page's tags frees the object, and leaves the entry -1.
  */
 public final class TagMemory {
-    /** The maximum size of the flat array in bytes. A kernel that needs more counts as large. */
+    /** The maximum size of the flat array in bytes. A machine that needs more counts as large. */
     public static final int FLAT = 1 << 20;
 
     private static final int CHUNK_BYTES = 1 << 20;
@@ -36,7 +36,7 @@ public final class TagMemory {
     private static final int TAG_VALUES = 16;
     private static final int TAG_MASK = TAG_VALUES - 1;
 
-    /** The number of granules in a page. A granule is the memory that one tag covers. */
+    /** The number of granules in a page. */
     private final int granules;
 
     /** The size of one page's tags when they are packed, two to a byte. */
@@ -45,7 +45,7 @@ public final class TagMemory {
     private final int frames;
     private final boolean isFlat;
 
-    /** The packed tags of all frames in the flat form. Empty in a large kernel, which uses the fields below instead. */
+    /** The packed tags of all frames. Empty in a large machine, which uses the fields below instead. */
     private final byte[] flat;
 
     /**
@@ -83,6 +83,7 @@ public final class TagMemory {
         uniformPages = new byte[isFlat ? 0 : TAG_VALUES][tagBytes];
         for (int tag = 0; tag < uniformPages.length; tag++) {
             for (int granule = 0; granule < granules; granule++) {
+                // NibbleTags reads and writes one tag among packed tags that begin at the byte offset "base".
                 NibbleTags.set(uniformPages[tag], /* base= */ 0, granule, tag);
             }
         }

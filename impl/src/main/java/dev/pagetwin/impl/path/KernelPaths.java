@@ -67,15 +67,16 @@ import dev.pagetwin.impl.path.vma.TagInit;
 import dev.pagetwin.impl.path.vma.Zap;
 
 /**
- * All code paths of the model kernel. A <em>path</em> is a class for one activity, such as mmap or reclaim. Their
- * public methods are <em>steps</em>: atomic operations between which other threads may run. A step is deterministic,
- * because every choice, such as which frame to allocate, is one of its arguments. It returns a
- * {@link dev.pagetwin.impl.ResultCode}. Each has an operation of the same name in the specification.
+ * Creates and holds all code paths of the model kernel. A <em>path</em> is a class for one activity, such as mmap or
+ * reclaim. A path's public methods are <em>steps</em>: atomic operations between which other threads may run. A step is
+ * deterministic, because every choice, such as which frame to allocate, is one of its arguments.
  *
- * <p>Each field is one path, named after its class. The checker finds a step by that name: the operation
- * {@code Reclaim.Unmap} runs {@code reclaim.unmap(...)}. The constructor creates each path with
- * {@code paths.make(type, core, constructor)}. That normally just calls the constructor. To test the checker, it can
- * instead return a subclass of {@code type} with a deliberate bug.
+ * <p>Each field is one path, named after its class. Each step has an operation of the same name in the specification,
+ * and the checker finds the step by that name: the operation {@code Reclaim.Unmap} runs {@code reclaim.unmap(...)}.
+ *
+ * <p>Each path is created with {@code paths.make(type, core, constructor)}, which normally just calls
+ * {@code constructor}. To test the checker, {@code make} can instead return a subclass of {@code type} with a
+ * deliberate bug.
  */
 public class KernelPaths {
     /** The kernel's state, on which all paths work. */
@@ -142,6 +143,14 @@ public class KernelPaths {
     public final LargeReuse largeReuse;
     public final ReplaceFolio replaceFolio;
 
+    /**
+     * Creates a kernel with all its paths.
+     *
+     * @param geometry the sizes of the machine
+     * @param tuning the kernel's settings
+     * @param design the architecture's code for memory tags, which is under test
+     * @param paths the factory that creates each path
+     */
     protected KernelPaths(Geometry geometry, Tuning tuning, ArchHooks design, Paths paths) {
         core = new Core(
                 geometry,
@@ -204,7 +213,7 @@ public class KernelPaths {
         largeSwapIn = paths.make(LargeSwapIn.class, core, LargeSwapIn::new);
         tagRange = paths.make(TagRange.class, core, TagRange::new);
         tagHeap = paths.make(TagHeap.class, core, TagHeap::new);
-        // Some paths build on others. They get the instances from above, so that a bug in those affects them too.
+        // Some paths call other paths. They get the instances from above, so that they share any deliberate bug.
         swapInFree = paths.make(SwapInFree.class, core, k -> new SwapInFree(k, swapIn));
         migrateAlloc = paths.make(MigrateAlloc.class, core, k -> new MigrateAlloc(k, migrate));
         taggedAlloc = paths.make(TaggedAlloc.class, core, TaggedAlloc::new);

@@ -18,10 +18,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Page aging: the steps that set and clear the access flag of a PTE. A PTE with the flag is <em>young</em>, and one
  * without it is <em>old</em>. Hardware sets the flag on an access, and reclaim and {@code MADV_COLD} clear it.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}): {@code k.mms} has the VMAs and page tables, and {@code k.frames} the pages. A <em>guard</em>
+ * returns the reason why a step cannot run now, or null if it can.
  */
 public class Age extends KernelPath {
+    /** Finds runs of consecutive PTEs that map one folio. */
     private final Batch batch;
 
     public Age(Core k) {
@@ -29,7 +31,7 @@ public class Age extends KernelPath {
         batch = new Batch(k);
     }
 
-    /** A read with hardware access flag updates. */
+    /** A CPU reads the page, and hardware sets the access flag of its PTE. */
     public long touch(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canAccess(mm, va, /* write= */ false);
         if (rejection != null) {
@@ -40,26 +42,28 @@ public class Age extends KernelPath {
     }
 
     /**
-     * {@code folio_referenced_one}: makes old every PTE of this address space that maps the same folio as {@code va}.
+     * {@code folio_referenced_one}: reclaim ages the folio that is mapped at {@code va}. Every PTE that maps this folio
+     * in the address space becomes old.
      */
     public long reference(int mm, @VpnNo int va) {
+        // Aging has the same precondition as unmapping: a present PTE whose page table lock is free.
         Rejection rejection = k.guards.canUnmapPte(mm, va);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
         @PfnNo int head = k.frames.head(PteCodec.pfn(k.mms.pte(mm, va)));
-        // First check that every PTE of the folio may be aged. The first rejection is kept.
+        // First check every PTE of the folio. geometry.vas() is the number of pages in an address space.
         for (int i = 0; i < k.geometry.vas(); i++) {
             @VpnNo int other = Ids.vpn(i);
-            if (rejection == null && mapsFolio(mm, other, head)) {
+            if (mapsFolio(mm, other, head)) {
                 rejection = k.guards.canUnmapPte(mm, other);
                 if (rejection == null) {
                     rejection = k.guards.notMlocked(mm, other, /* len= */ 1);
                 }
+                if (rejection != null) {
+                    return ResultCode.rejected(rejection);
+                }
             }
-        }
-        if (rejection != null) {
-            return ResultCode.rejected(rejection);
         }
         for (int i = 0; i < k.geometry.vas(); i++) {
             @VpnNo int page = Ids.vpn(i);
@@ -80,9 +84,10 @@ public class Age extends KernelPath {
     }
 
     /**
-     * {@code MADV_COLD} of a whole large folio.
+     * {@code MADV_COLD}: ages the whole large folio that is mapped from {@code va}, unless another process maps it too.
      *
-     * @param races whether a userspace write races with clearing the young bit
+     * @param races whether another CPU stores to {@code va} at the same time. The specification defines the result: it
+     *     must be as if the store had come first
      */
     public long cold(int mm, @VpnNo int va, boolean races) {
         Rejection rejection = coldGuard(mm, va, races);
@@ -93,22 +98,28 @@ public class Age extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         boolean isSoleMapper = k.frames.folioMapcount(pfn) == pages;
         PageTables tables = k.mms.tables();
-        // The racing write can come in the middle of the aging only with contpte (folds) and with hardware dirty bit
-        // updates, and only if no other CPU races with this step already. Otherwise the write comes first.
-        boolean overlaps = races
+        // The store is simulated in the middle of the aging only if hardware can dirty a contpte block at that time.
+        // folds() means that contpte is enabled, and managesDirty() that hardware sets dirty bits itself. isRacing()
+        // means that the caller already simulates another CPU, and the model supports only one.
+        boolean storesDuringAging = races
                 && isSoleMapper
                 && tables.folds()
                 && tables.cpu().managesDirty()
                 && !tables.isRacing()
                 && anyYoung(mm, va, pages);
-        if (overlaps) {
+        if (storesDuringAging) {
             // The other CPU stores just before the aging's first write to the PTE.
-            OtherCpu writer = new OtherCpu(tables, RacingAccess.STORE, mm, va, /* beforeWrite= */ true, 1);
+            OtherCpu writer =
+                    new OtherCpu(tables, RacingAccess.STORE, mm, va, /* beforeWrite= */ true, /* number= */ 1);
             long result = writer.raceWith(() -> clearYoung(mm, va, pages));
-            // The aging need not write a PTE that is old already. The racing store then runs after the aging, but the
-            // specification has it come first. So the PTEs are aged once more.
-            return writer.overlapped() ? result : clearYoung(mm, va, pages);
+            if (writer.overlapped()) {
+                return result;
+            }
+            // The PTE was old already, so the aging never wrote it. The store has therefore run after the aging, and
+            // has made the PTE young. Age again, to get the same result as if the store had come first.
+            return clearYoung(mm, va, pages);
         }
+        // In all other cases, the store simply comes first.
         if (races) {
             k.mms.markDirty(mm, va);
         }
@@ -120,6 +131,7 @@ public class Age extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Requires that PTEs map a whole large folio from {@code va}, in a private VMA that is not mlocked. */
     private @Nullable Rejection coldGuard(int mm, @VpnNo int va, boolean races) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection == null) {

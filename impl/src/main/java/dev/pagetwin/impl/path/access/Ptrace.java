@@ -12,19 +12,22 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code access_remote_tags}: a tracer reads and writes the tags of another process.
+ * {@code access_remote_tags}: a debugger reads and writes the memory tags of another process. Each access concerns one
+ * <em>granule</em>, the part of a page that one tag covers.
  *
- * <p>A write takes two steps: {@link #poke} stores the tag and keeps a reference on the page, and {@link #finish}
- * dirties the page under its lock.
+ * <p>A write takes two atomic steps: {@link #poke} stores the tag and keeps a reference on the page, and {@link
+ * #finish} dirties the page under its lock. In between, {@code k.calls} remembers the page.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code mm} is the number of the traced address space, and {@code va} a virtual page number. {@code k} is the
+ * kernel's state ({@link Core}). A method that returns a {@code Rejection} returns the reason why a step cannot run
+ * now, or null if it can. The protected methods exist so that a subclass can override one with a deliberate bug.
  */
 public class Ptrace extends KernelPath {
     public Ptrace(Core k) {
         super(k);
     }
 
+    /** Requires that a fault could begin at the address, and that its PTE maps an ordinary page or the zero page. */
     private @Nullable Rejection requireMapped(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
@@ -38,7 +41,7 @@ public class Ptrace extends KernelPath {
         return VmaFlags.mte(k.mms.vma(mm, va)) ? null : Rejection.NOT_TAGGED;
     }
 
-    /** {@code PTRACE_PEEKMTETAGS}, one granule. */
+    /** {@code PTRACE_PEEKMTETAGS}: reads the tag of one granule, and returns it in the result code. */
     public long peek(int mm, @VpnNo int va, int granule) {
         Rejection rejection = requireMapped(mm, va);
         if (rejection == null) {
@@ -55,13 +58,16 @@ public class Ptrace extends KernelPath {
         return ResultCode.value(PteCodec.isZero(pte) ? 0 : tag(PteCodec.pfn(pte), granule));
     }
 
-    /** Requires tag storage for the page, since ptrace reads tag memory directly. */
+    /**
+     * Requires that the page has <em>tag storage</em>, the memory in which hardware keeps its tags, because ptrace
+     * reads that memory directly. Some kernels reserve it for a page only on demand.
+     */
     protected @Nullable Rejection hasTagStorage(long pte) {
         boolean hasStorage = PteCodec.isZero(pte) || k.storage.hasStorage(PteCodec.pfn(pte));
         return hasStorage ? null : Rejection.NO_STORAGE;
     }
 
-    /** The granule's tag, or 0 without {@code PG_mte_tagged}, since the tag memory is then stale. */
+    /** The granule's tag. Returns 0 if the page lacks {@code PG_mte_tagged}, because its stored tags are then stale. */
     private int tag(@PfnNo int pfn, int granule) {
         return k.storage.tagged(pfn) ? k.frames.tag(pfn, granule) : 0;
     }
@@ -71,8 +77,11 @@ public class Ptrace extends KernelPath {
      */
     public long poke(int mm, @VpnNo int va, int granule, int tag) {
         Rejection rejection = requireMapped(mm, va);
+        if (rejection == null && !followsWrite(k.mms.pte(mm, va))) {
+            rejection = Rejection.NOT_ACCESSIBLE;
+        }
         if (rejection == null) {
-            rejection = followsWrite(k.mms.pte(mm, va)) ? requireTaggedVma(mm, va) : Rejection.NOT_ACCESSIBLE;
+            rejection = requireTaggedVma(mm, va);
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -90,7 +99,7 @@ public class Ptrace extends KernelPath {
         return PteCodec.prot(pte).writable();
     }
 
-    /** {@code set_page_dirty_lock} and {@code put_page}. */
+    /** Ends a {@link #poke}: dirties the page ({@code set_page_dirty_lock}) and drops the reference on it. */
     public long finish(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.POKING);
         if (rejection != null) {

@@ -19,14 +19,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link #reuse} makes the PTE writable in one step. Otherwise {@link #copy} copies the page without the page table
  * lock, and {@link #map} installs the copy unless the PTE has changed meanwhile.
  *
- * <p>For example, after a fork, parent and child map one page read-only. The first to write takes {@code copy} and
- * {@code map}. That leaves the other as the only owner, so its write takes {@code reuse}.
+ * <p>For example, after a fork, parent and child map one page read-only. If the child writes first, its fault runs
+ * {@code copy} and {@code map}. The parent is then the only owner, so its write fault runs {@code reuse}.
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
  * state ({@link Core}), of which this class uses:
  *
  * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
  *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
  *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
  *   <li>{@code k.guards}: preconditions that several steps share.
@@ -94,7 +94,7 @@ public class Cow extends KernelPath {
         if (!exclusive && !reusable(pfn)) {
             return ResultCode.rejected(Rejection.SHARED);
         }
-        // A page that is not exclusive yet becomes so only if the swap cache gives up its reference.
+        // To become exclusive, the page must first leave the swap cache, which holds a reference to it.
         if (!exclusive && k.frames.inSwapCache(pfn)) {
             k.release.freeSwap(pfn);
         }
@@ -117,7 +117,7 @@ public class Cow extends KernelPath {
      * reference on both pages until {@link #map}. Fails with ENOMEM if the allocation fails.
      *
      * @param to the frame for the copy, or {@link Ids#NO_PFN} if its allocation fails
-     * @param busy whether the page has a transient extra reference, which prevents its reuse
+     * @param busy whether to act as if another thread held a brief extra reference to the page, which prevents reuse
      */
     public long copy(int mm, @VpnNo int va, @PfnNo int to, boolean busy) {
         Rejection rejection = guard(mm, va);
@@ -146,8 +146,8 @@ public class Cow extends KernelPath {
     }
 
     /**
-     * Whether the fault has {@code FAULT_FLAG_UNSHARE}: it wants a private copy, for a pin, but does not write. That is
-     * never so for a write fault, but a subclass uses this code for such faults.
+     * Whether the fault has {@code FAULT_FLAG_UNSHARE}: it needs a private copy in order to pin it, but does not write.
+     * False for a write fault. The subclass {@code Unshare} returns true.
      */
     protected boolean unshares() {
         return false;

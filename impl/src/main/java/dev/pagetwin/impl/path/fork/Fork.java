@@ -15,15 +15,15 @@ import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
 
 /**
- * {@code dup_mmap} and {@code copy_pte_range}. The step {@link #fork} creates the child and copies all VMAs at once.
- * Each {@link #copyPte} then copies one non-empty PTE. {@code k.calls} holds the child and the address of the next PTE
- * meanwhile. Other threads may run between these steps.
+ * The fork system call ({@code dup_mmap} and {@code copy_pte_range}). The step {@link #fork} creates the child and
+ * copies all VMAs at once. Each {@link #copyPte} then copies one non-empty PTE. Other threads may run between these
+ * steps. Meanwhile, {@code k.calls} remembers the child and the address of the next PTE.
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
  * state ({@link Core}), of which this class uses:
  *
  * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
  *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
  *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
  *   <li>{@code k.swap}: the swap slots and the swap cache.
@@ -35,9 +35,9 @@ import dev.pagetwin.spec.id.ZapReason;
  * </ul>
  *
  * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
+ * nothing, if a precondition does not hold. A method of {@code k.guards} returns the reason for that, or null if the
+ * step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which the
+ * checker must then find.
  */
 public class Fork extends KernelPath {
     public Fork(Core k) {
@@ -61,7 +61,8 @@ public class Fork extends KernelPath {
     }
 
     /**
-     * Advances the call to the first PTE from {@code from} on that must be copied, or ends the call if there is none.
+     * Finds the next PTE that fork must copy, at the address {@code from} or later, and records it in {@code k.calls}.
+     * Ends the fork if there is no such PTE.
      */
     public void proceed(int mm, int child, int from) {
         @VpnNo int next = k.mms.firstPopulated(mm, from, k.mms.lastVa());
@@ -94,13 +95,14 @@ public class Fork extends KernelPath {
         int child = k.calls.child(mm);
         long pte = k.mms.pte(mm, va);
         boolean swapped = PteCodec.isSwap(pte);
-        // A failure can be injected only for a swap entry, since no other PTE needs an allocation.
+        // dupFails makes sense only for a swap entry, since no other PTE needs swap_duplicate.
         if (dupFails && !swapped) {
             return ResultCode.rejected(Rejection.CANNOT_FAIL);
         }
         if (k.mms.isPmdMapped(mm, va)) {
             int pages = k.mms.pages(mm, va);
-            // A pinned THP is split instead of copied, and the next step begins with its first PTE.
+            // If the THP is pinned, pmd.copy only splits the PMD and returns false. Fork then goes on at the same
+            // address, and copies the PTEs one by one.
             boolean copied = k.pmd.copy(mm, child, va);
             proceed(mm, child, copied ? va + pages : va);
             return ResultCode.OK;
@@ -109,11 +111,12 @@ public class Fork extends KernelPath {
         if (PteCodec.isPresent(pte) && needsCopy(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
-        // The child's swap entry needs a swap count of its own. The fork fails if the count cannot be raised.
-        if (swapped && (dupFails || !duplicate(k.swap.slot(pte)))) {
-            return abort(mm, child);
-        }
         if (swapped) {
+            // The child's swap entry raises the slot's swap count. The fork fails if that is impossible.
+            boolean duplicated = !dupFails && duplicate(k.swap.slot(pte));
+            if (!duplicated) {
+                return abort(mm, child);
+            }
             copySwap(mm, child, va, pte);
         } else if (PteCodec.isPresent(pte)) {
             copyPresent(mm, child, va, pte, PteCodec.pfn(pte));
@@ -128,7 +131,7 @@ public class Fork extends KernelPath {
 
     /**
      * {@code page_needs_cow_for_dma}: whether the child needs its own copy of the page, because the page is exclusive
-     * and pinned. The other {@code needsCopy} is about the PTEs of a VMA.
+     * and pinned.
      */
     protected boolean needsCopy(@PfnNo int pfn) {
         return k.mapping.staysExclusive(pfn);

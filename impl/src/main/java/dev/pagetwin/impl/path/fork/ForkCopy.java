@@ -10,13 +10,25 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 
-/** {@code copy_present_page}: fork copies a pinned page for the child at once, and leaves the parent's PTE alone. */
+/**
+ * The step of a fork that handles a pinned page ({@code copy_present_page}). Such a page cannot be shared
+ * copy-on-write, so the child gets its own copy at once. The parent's PTE stays as it is.
+ *
+ * <p>{@link Fork} handles all other PTEs, one in each step. {@code k} is the kernel's state ({@link Core}), in which
+ * {@code k.calls} remembers the child and the address of the next PTE. A step is <em>rejected</em>, and changes
+ * nothing, if a precondition does not hold.
+ */
 public class ForkCopy extends Fork {
     public ForkCopy(Core k) {
         super(k);
     }
 
-    /** Copies the next PTE's page to frame {@code to}. With {@link Ids#NO_PFN}, fork fails with ENOMEM. */
+    /**
+     * Copies the page of the parent's next PTE, and maps the copy in the child.
+     *
+     * @param mm the number of the parent's address space
+     * @param to the frame for the copy, or {@link Ids#NO_PFN} to make the allocation, and so the fork, fail with ENOMEM
+     */
     public long forkCopy(int mm, @PfnNo int to) {
         if (!k.mms.alive(mm)) {
             return ResultCode.rejected(Rejection.NO_SUCH_MM);
@@ -26,7 +38,8 @@ public class ForkCopy extends Fork {
         }
         @VpnNo int va = k.calls.va(mm);
         long pte = k.mms.pte(mm, va);
-        if (!PteCodec.isPresent(pte) || !needsCopy(PteCodec.pfn(pte))) {
+        boolean mapsPinnedPage = PteCodec.isPresent(pte) && needsCopy(PteCodec.pfn(pte));
+        if (!mapsPinnedPage) {
             return ResultCode.rejected(Rejection.NOT_PINNED);
         }
         if (k.mms.isPmdMapped(mm, va)) {
@@ -40,20 +53,24 @@ public class ForkCopy extends Fork {
         if (to == Ids.NO_PFN) {
             return abort(mm, child);
         }
-        byte vma = k.mms.vma(child, va);
-        k.pages.alloc(to, /* zero= */ false, VmaFlags.mte(vma));
-        k.frames.setData(to, k.frames.data(PteCodec.pfn(pte)));
-        // The page table locks are held, so the hook must not sleep.
+        byte vmaFlags = k.mms.vma(child, va);
+        boolean isVmaTagged = VmaFlags.mte(vmaFlags);
+        @PfnNo int from = PteCodec.pfn(pte);
+        k.pages.alloc(to, /* zero= */ false, isVmaTagged);
+        k.frames.setData(to, k.frames.data(from));
+        // Fork holds the page table locks, so the architecture's code that copies the tags must not sleep. Record that
+        // it runs in atomic context.
         k.storage.setAtomic(true);
-        copyTags(to, PteCodec.pfn(pte), VmaFlags.mte(vma));
+        copyTags(to, from, isVmaTagged);
         k.storage.setAtomic(false);
-        long copy = PteCodec.present(to, VmaFlags.prot(vma), VmaFlags.mte(vma), /* dirty= */ true);
-        k.mapping.mapNew(child, va, copy);
+        long childPte = PteCodec.present(to, VmaFlags.prot(vmaFlags), isVmaTagged, /* dirty= */ true);
+        k.mapping.mapNew(child, va, childPte);
+        // Advance the fork to the next PTE, or end it if none is left.
         proceed(mm, child, va + 1);
         return ResultCode.OK;
     }
 
-    /** The tag copy in {@code copy_user_highpage}. */
+    /** Lets the architecture copy the tags ({@code copy_user_highpage}). {@code tagged} is whether the VMA has tags. */
     protected void copyTags(@PfnNo int to, @PfnNo int from, boolean tagged) {
         k.arch.copyUserHighpage(to, from, tagged);
     }

@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * state ({@link Core}), of which this class uses:
  *
  * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
  *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
  *   <li>{@code k.cache}: the page cache of the model's one shmem file.
  *   <li>{@code k.guards}: preconditions that several steps share.
@@ -54,8 +54,8 @@ public class Ksm extends KernelPath {
     }
 
     /**
-     * Whether the page may be merged at all, which it may not if it has memory tags. On arm64 {@code memcmp_pages}
-     * reports a tagged page as different from every other page.
+     * Whether the page can compare equal to another page. That is false for a page with memory tags: on arm64,
+     * {@code memcmp_pages} reports a tagged page as different from every other page.
      */
     protected boolean comparable(@PfnNo int pfn) {
         return !k.storage.tagged(pfn);
@@ -132,7 +132,6 @@ public class Ksm extends KernelPath {
         if (k.frames.mapcount(to) == 0) {
             return Rejection.NOT_MAPPED;
         }
-        // k.cache is the page cache of the shmem file.
         if (k.cache.holds(to)) {
             return Rejection.FILE_BACKED;
         }

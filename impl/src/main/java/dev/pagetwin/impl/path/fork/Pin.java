@@ -12,12 +12,26 @@ import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code pin_user_pages_fast} with {@code FOLL_LONGTERM}. */
+/**
+ * Pins a user page, so that a device can access it.
+ *
+ * <p>On some machines, the RAM that is meant to hold memory tags (<em>tag storage</em>) can be lent out for ordinary
+ * pages. To take it back, the kernel must migrate those pages away. So they cannot be pinned for the long term.
+ *
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}). A {@code Rejection} is the reason why a page cannot be pinned now, and null means that it can.
+ * The protected methods exist so that a subclass can override one with a deliberate bug.
+ */
 public class Pin extends KernelPath {
     public Pin(Core k) {
         super(k);
     }
 
+    /**
+     * {@code pin_user_pages_fast} with {@code FOLL_LONGTERM}: takes a long-term pin.
+     *
+     * @param write whether the device may write to the page
+     */
     public long pin(int mm, @VpnNo int va, boolean write) {
         Rejection rejection = guard(mm, va, write);
         if (rejection == null && refusesLongTerm(PteCodec.pfn(k.mms.pte(mm, va)))) {
@@ -26,13 +40,13 @@ public class Pin extends KernelPath {
         return rejection == null ? takePin(mm, va, write) : ResultCode.rejected(rejection);
     }
 
-    /** {@code pin_user_pages} without {@code FOLL_LONGTERM}: also accepts tag storage pages. */
+    /** {@code pin_user_pages} without {@code FOLL_LONGTERM}: takes a short-term pin, even on a page in tag storage. */
     public long pinShortTerm(int mm, @VpnNo int va, boolean write) {
         Rejection rejection = guard(mm, va, write);
         return rejection == null ? takePin(mm, va, write) : ResultCode.rejected(rejection);
     }
 
-    /** Whether the page is tag storage and so fails {@code folio_is_longterm_pinnable}. */
+    /** Whether the page lies in tag storage, and so fails {@code folio_is_longterm_pinnable}. */
     protected boolean refusesLongTerm(@PfnNo int pfn) {
         return k.storage.isStorage(pfn);
     }
@@ -41,37 +55,47 @@ public class Pin extends KernelPath {
     private long takePin(int mm, @VpnNo int va, boolean write) {
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
-        k.frames.addPin(pfn, 1);
+        k.frames.addPin(pfn, /* delta= */ 1);
         k.mms.setPin(mm, va, pfn, write);
-        if (k.cache.holds(pfn)) {
-            // Reclaim may unmap a pinned shmem page, so record that the page need not stay mapped here.
+        boolean isShmemPage = k.cache.holds(pfn);
+        if (isShmemPage) {
+            // A pinned anonymous page must stay mapped at its address, but reclaim may unmap a pinned shmem page.
+            // displacePin records that this page need not stay mapped here.
             k.mms.displacePin(mm, va);
         }
         return ResultCode.OK;
     }
 
+    /** Checks the preconditions that long-term and short-term pins share. */
     private @Nullable Rejection guard(int mm, @VpnNo int va, boolean write) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
-        boolean exits = k.calls.is(mm, CallKind.ZAPPING) && k.calls.reason(mm) == ZapReason.EXIT;
-        if (exits || k.calls.is(mm, CallKind.FORKING) || k.calls.beingForked(mm)) {
+        // The pin must wait while the process exits, or is the parent or the child of a fork in progress.
+        boolean isExiting = k.calls.is(mm, CallKind.ZAPPING) && k.calls.reason(mm) == ZapReason.EXIT;
+        if (isExiting || k.calls.is(mm, CallKind.FORKING) || k.calls.beingForked(mm)) {
             return Rejection.MMAP_LOCKED;
         }
         Rejection rejection = k.guards.canAccess(mm, va, write);
         if (rejection != null) {
             return rejection;
         }
+        // canAccess also accepts the zero page, but isPresent does not.
         if (!PteCodec.isPresent(k.mms.pte(mm, va))) {
             return Rejection.NOT_PRESENT;
         }
         if (mustUnshare(PteCodec.pfn(k.mms.pte(mm, va)))) {
             return Rejection.NOT_EXCLUSIVE;
         }
-        return k.mms.pin(mm, va) == Ids.NO_PFN ? null : Rejection.PINNED;
+        // The model allows only one pin for each address.
+        boolean isPinnedAlready = k.mms.pin(mm, va) != Ids.NO_PFN;
+        return isPinnedAlready ? Rejection.PINNED : null;
     }
 
-    /** {@code gup_must_unshare}: the page may be shared, so a later COW could replace it. */
+    /**
+     * {@code gup_must_unshare}: whether the page is anonymous and not exclusive. Such a page must be unshared before it
+     * is pinned, or a later copy-on-write could replace it.
+     */
     protected boolean mustUnshare(@PfnNo int pfn) {
         return !k.frames.anonExclusive(pfn) && !k.cache.holds(pfn);
     }

@@ -16,12 +16,14 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The shared zero page: a first read maps it, a first write replaces it. It has no refcount, mapcount or flags here.
+ * The steps that involve the shared zero page. A first read of an address maps the zero page ({@link #fault}), and a
+ * first write replaces it ({@link #cow}). The kernel may also map it in place of a page full of zeroes
+ * ({@link #remap}), and fork need not copy its PTEs ({@link #skip}). In the model, the zero page is only a special kind
+ * of PTE: it has no refcount, mapcount or flags.
  *
- * <p>Two more steps concern it: {@link #remap} after a migration, and {@link #skip} in fork.
- *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}). A <em>guard</em> returns the reason why a step cannot run now, or null if it can. The protected
+ * methods exist so that a subclass can override one with a deliberate bug.
  */
 public class ZeroPage extends KernelPath {
     private final Migrate migrate;
@@ -33,7 +35,7 @@ public class ZeroPage extends KernelPath {
         fork = new Fork(k);
     }
 
-    /** {@code do_anonymous_page}, for a read. */
+    /** {@code do_anonymous_page}: a read fault on an empty PTE maps the zero page. */
     public long fault(int mm, @VpnNo int va) {
         Rejection rejection = faultGuard(mm, va);
         if (rejection != null) {
@@ -54,7 +56,11 @@ public class ZeroPage extends KernelPath {
         return k.mms.pte(mm, va) == PteCodec.NONE ? null : Rejection.POPULATED;
     }
 
-    /** {@code wp_page_copy}, for the zero page: there is nothing to copy. */
+    /**
+     * {@code wp_page_copy}: a write fault replaces the zero page with a new, zeroed page. There is nothing to copy.
+     *
+     * @param pfn the frame for the new page, or {@link Ids#NO_PFN} to make the allocation fail with ENOMEM
+     */
     public long cow(int mm, @VpnNo int va, @PfnNo int pfn) {
         Rejection rejection = cowGuard(mm, va, pfn);
         if (rejection != null) {
@@ -88,7 +94,11 @@ public class ZeroPage extends KernelPath {
 
     // ---- remap
 
-    /** {@code try_to_map_unused_to_zeropage}: maps the zero page in place of an untagged, zero-filled page. */
+    /**
+     * {@code try_to_map_unused_to_zeropage}: replaces a migration entry with a PTE for the zero page, because the
+     * entry's page is untagged and full of zeroes. Linux does this when it maps the pages of a folio again after a
+     * split.
+     */
     public long remap(int mm, @VpnNo int va) {
         Rejection rejection = remapGuard(mm, va);
         if (rejection != null) {
@@ -99,6 +109,7 @@ public class ZeroPage extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Requires a migration entry for an anonymous order-0 page that equals the zero page, in a VMA without mlock. */
     private @Nullable Rejection remapGuard(int mm, @VpnNo int va) {
         Rejection rejection = migrate.canBeginRemap(mm, va);
         if (rejection != null) {
@@ -108,15 +119,19 @@ public class ZeroPage extends KernelPath {
         if (k.frames.large(pfn)) {
             return Rejection.LARGE;
         }
-        // moved(): a migration destination has replaced the page.
+        // The page was migrated, so the entry must be replaced with a PTE for the migration's destination.
         if (k.frames.moved(pfn)) {
             return Rejection.MOVED;
         }
+        // The page belongs to a shmem file.
         if (k.cache.holds(pfn)) {
             return Rejection.FILE_BACKED;
         }
         rejection = k.guards.notMlocked(mm, va, /* len= */ 1);
-        return rejection == null && !isUnused(pfn) ? Rejection.DIFFERENT : rejection;
+        if (rejection != null) {
+            return rejection;
+        }
+        return isUnused(pfn) ? null : Rejection.DIFFERENT;
     }
 
     /** {@code pages_identical} with the zero page: whether the page is filled with zeroes and untagged. */
@@ -124,7 +139,10 @@ public class ZeroPage extends KernelPath {
         return k.frames.data(pfn) == 0 && !k.storage.tagged(pfn);
     }
 
-    /** Fork skips a PTE of the zero page, as it does when {@code vma_needs_copy} is false. */
+    /**
+     * Advances a fork in progress past its next PTE, which maps the zero page, without copying that PTE. Linux does so
+     * in a VMA that has never had an anonymous page ({@code vma_needs_copy}).
+     */
     public long skip(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.FORKING);
         if (rejection != null) {

@@ -20,10 +20,10 @@ import dev.pagetwin.spec.id.VpnNo;
  * PTE batching for large folios ({@code folio_pte_batch}). A <em>batch</em> is two or more consecutive PTEs that map
  * consecutive pages of one folio with equal attributes, and that Linux handles together.
  *
- * <p>{@link #fork}, {@link #zap}, {@link #move} and {@link #protect} each advance a system call that is in progress
- * ({@code k.calls}) by one batch, where the ordinary path advances it by one PTE. {@link #free} and {@link #discard}
- * are {@code MADV_FREE} and its reclaim for a whole large folio. A step is rejected with {@code NOT_LARGE} if there is
- * no batch at its address.
+ * <p>Fork, zap, mremap and mprotect take many steps, ordinarily one for each PTE. {@link #fork}, {@link #zap},
+ * {@link #move} and {@link #protect} each advance such a call by a whole batch instead. {@link #free} is
+ * {@code MADV_FREE} of a whole large folio, and {@link #discard} reclaims that folio. A step is rejected with
+ * {@code NOT_LARGE} if there is no batch at its address.
  *
  * <p>For example, if the PTEs 4 to 7 map the four pages of one folio, and PTE 8 maps another folio, the batch at
  * address 5 has the length 3. One {@link #zap} step clears the PTEs 5 to 7, where the ordinary path takes three steps.
@@ -49,9 +49,9 @@ import dev.pagetwin.spec.id.VpnNo;
  * </ul>
  *
  * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
+ * nothing, if a precondition does not hold. A {@code Rejection} is the reason for that, and null means that the step
+ * may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which the
+ * checker must then find.
  */
 public class Batch extends KernelPath {
     /** A single PTE is no batch. */
@@ -72,13 +72,13 @@ public class Batch extends KernelPath {
     }
 
     /**
-     * {@code folio_pte_batch}: the number of PTEs from {@code va} to {@code last} that map consecutive pages of one
-     * folio with equal attributes.
+     * {@code folio_pte_batch}: counts the PTEs from {@code va} that map consecutive pages of one folio with equal
+     * attributes. Stops at the address {@code last}. Returns 0 if no PTE maps a page at {@code va}.
      *
+     * @param va the first address, or {@link Ids#NO_VPN} if the caller has found no PTE to work on
      * @param compareWriteBit whether the PTEs must also agree in their write bit ({@code FPB_RESPECT_WRITE})
      */
     public int batchLength(int mm, @VpnNo int va, @VpnNo int last, boolean compareWriteBit) {
-        // The caller has found no PTE to work on.
         if (va == Ids.NO_VPN) {
             return 0;
         }
@@ -96,12 +96,11 @@ public class Batch extends KernelPath {
         return length;
     }
 
-    /** Whether the PTE {@code length} pages after {@code va} extends the batch that begins with {@code first}. */
-    private boolean continuesBatch(int mm, @VpnNo int va, int length, long first, boolean compareWriteBit) {
-        @VpnNo int page = Ids.vpn(va + length);
+    /** Whether the PTE at {@code va + offset} belongs to the batch that begins at {@code va} with {@code first}. */
+    private boolean continuesBatch(int mm, @VpnNo int va, int offset, long first, boolean compareWriteBit) {
+        @VpnNo int page = Ids.vpn(va + offset);
         long pte = k.mms.rawPte(mm, page);
-        // The first PTE, with its PFN increased by length.
-        long expected = PteCodec.advance(first, length);
+        long expected = PteCodec.advance(first, offset);
         if (k.mms.isPmdMapped(mm, page)) {
             return false;
         }
@@ -109,7 +108,7 @@ public class Batch extends KernelPath {
         boolean isExpected = compareWriteBit
                 ? matches(pte, expected)
                 : matches(PteCodec.wrprotect(pte), PteCodec.wrprotect(expected));
-        return isExpected && k.mms.vma(mm, page) == k.mms.vma(mm, va);
+        return isExpected && k.mms.vma(mm, page) == k.mms.vma(mm, va); // and the VMA flags are the same
     }
 
     /** Whether two PTEs match, ignoring young, dirty and {@code PTE_CONT}. */
@@ -131,8 +130,8 @@ public class Batch extends KernelPath {
         @VpnNo int va = k.calls.va(mm);
         int child = k.calls.child(mm);
         long pte = k.mms.pte(mm, va);
-        // staysExclusive means that a page is exclusive and pinned. Fork cannot share such a page, and must copy it.
         boolean isPresentPte = !k.mms.isPmdMapped(mm, va) && PteCodec.isPresent(pte);
+        // staysExclusive means that a page is exclusive and pinned. Fork cannot share such a page, and must copy it.
         if (isPresentPte && k.mapping.staysExclusive(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
@@ -166,12 +165,15 @@ public class Batch extends KernelPath {
     }
 
     /**
-     * Counts the leading PTEs, at most {@code count}, whose dirty bit equals that of {@code first}. The PTEs of a
-     * contpte block share their dirty bit, so one read covers the block.
+     * Counts how many PTEs in a row, from {@code va}, have the same dirty bit as {@code first}, the PTE at {@code va}.
+     * Returns at most {@code count}. The PTEs of a contpte block share their dirty bit, so one read covers the block.
      */
     private int countEquallyDirty(int mm, @VpnNo int va, long first, int count) {
+        if (count == 0) {
+            return 0;
+        }
         // batchHint is the number of PTEs from an address to the end of its contpte block, or 1 outside a block.
-        int length = count == 0 ? 0 : k.mms.tables().batchHint(mm, va);
+        int length = k.mms.tables().batchHint(mm, va);
         while (length < count && isAsDirty(k.mms.pte(mm, Ids.vpn(va + length)), first)) {
             length += k.mms.tables().batchHint(mm, Ids.vpn(va + length));
         }
@@ -239,16 +241,18 @@ public class Batch extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        // The mremap moves the range at k.calls.va to k.calls.to. len is its old length, size is its new length, and
-        // next is the first PTE that has not moved yet.
+        @VpnNo int oldStart = k.calls.va(mm);
+        @VpnNo int newStart = k.calls.to(mm);
+        int oldLength = k.calls.len(mm);
+        int newLength = k.calls.size(mm);
+        // The first PTE that has not moved yet.
         @VpnNo int from = k.calls.next(mm);
-        int pagesToMove = Math.min(k.calls.len(mm), k.calls.size(mm));
-        @VpnNo int lastToMove = Ids.vpn(k.calls.va(mm) + pagesToMove - 1);
+        @VpnNo int lastToMove = Ids.vpn(oldStart + Math.min(oldLength, newLength) - 1);
         int length = batchLength(mm, from, lastToMove, /* compareWriteBit= */ true);
         if (length < MIN_BATCH) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
-        @VpnNo int to = Ids.vpn(k.calls.to(mm) + from - k.calls.va(mm));
+        @VpnNo int to = Ids.vpn(newStart + from - oldStart);
         long pte = k.mms.tables().getAndClearAll(mm, from, length);
         k.mms.tables().setAll(mm, to, pte, length);
         for (int i = 0; i < length; i++) {
@@ -274,6 +278,7 @@ public class Batch extends KernelPath {
         @VpnNo int va = k.calls.va(mm);
         byte vma = k.mms.vma(mm, va);
         int length = batchLength(mm, va, k.calls.last(mm), /* compareWriteBit= */ true);
+        // mprotect.changed(pte, vma) computes the PTE with the VMA's new protection.
         long newFirstPte = length == 0 ? PteCodec.NONE : mprotect.changed(k.mms.pte(mm, va), vma);
         // Count the leading PTEs that can be changed without first initialising the tags of their page.
         int readyPtes = 0;
@@ -285,24 +290,26 @@ public class Batch extends KernelPath {
         }
         // modify_prot_start_ptes takes the old PTEs out, and returns the first with the young and dirty bits of all.
         long pte = k.mms.tables().modifyProtStart(mm, va, readyPtes);
-        // Some pages may become writable and others not, so the batch is installed in parts.
-        for (int i = 0; i < readyPtes; ) {
-            i += commitPtes(mm, Ids.vpn(va + i), PteCodec.advance(pte, i), vma, readyPtes - i);
+        // Only exclusive pages may become writable, so the new PTEs can differ. Install one run of like PTEs at a time.
+        int installed = 0;
+        while (installed < readyPtes) {
+            long oldPte = PteCodec.advance(pte, installed);
+            installed += commitPtes(mm, Ids.vpn(va + installed), oldPte, vma, readyPtes - installed);
         }
         mprotect.proceed(mm, va + readyPtes, k.calls.last(mm));
         return ResultCode.OK;
     }
 
     /**
-     * {@code commit_anon_folio_batch}: installs the new PTEs from {@code va}, at most {@code limit}, for as long as
-     * they differ from the first new PTE only in their PFN. Returns how many it has installed.
+     * {@code commit_anon_folio_batch}: installs a run of new PTEs that differ only in their PFN. The run begins at
+     * {@code va}, whose old PTE is {@code oldPte}, and has at most {@code limit} PTEs. Returns its length.
      */
     private int commitPtes(int mm, @VpnNo int va, long oldPte, byte vma, int limit) {
         long pte = withNewProtection(oldPte, vma);
         int length = 0;
         while (length < limit
                 && withNewProtection(PteCodec.advance(oldPte, length), vma) == PteCodec.advance(pte, length)) {
-            // Call the set_pte_at hook for the page.
+            // Call the arch hook of set_pte_at, which may initialise the page's tags.
             k.mapping.syncTags(mm, Ids.vpn(va + length), PteCodec.advance(pte, length));
             length++;
         }
@@ -310,14 +317,17 @@ public class Batch extends KernelPath {
         return length;
     }
 
-    /** The PTE that mprotect installs in place of {@code oldPte}. It is inaccessible if its page lacks tag storage. */
+    /**
+     * The PTE that mprotect installs in place of {@code oldPte}. If the page needs tags, but no memory is reserved for
+     * them yet, the PTE is made inaccessible, so that the first access faults.
+     */
     private long withNewProtection(long oldPte, byte vma) {
         return k.mapping.withStorageCheck(mprotect.changed(oldPte, vma));
     }
 
     // ---- free and discard
 
-    /** The size in pages of the large folio fully mapped from {@code va}, by PTEs or a PMD; otherwise 0. */
+    /** If PTEs or a PMD map a whole large folio from {@code va}, returns its number of pages. Otherwise returns 0. */
     public int wholeFolioPages(int mm, @VpnNo int va, boolean compareWriteBit) {
         if (k.mms.isPmdMapped(mm, va)) {
             boolean isPmdStart = k.mms.pmdStart(va) == va;
@@ -352,8 +362,9 @@ public class Batch extends KernelPath {
         // Linux locks the folio only to remove it from the swap cache or to clear its dirty flag.
         boolean needsLock = cached || k.frames.dirty(pfn);
         boolean staysInSwapCache = cached && !k.release.canFreeSwap(pfn);
-        // Either this is the folio's only mapping, or a discard would lose nothing that the other processes need.
-        boolean mayDiscard = k.frames.folioMapcount(pfn) == length || lazyFree.sparesOtherProcesses(mm, pfn);
+        // The content may be discarded if no other process maps the folio, or if the others would lose nothing.
+        boolean isSoleMapper = k.frames.folioMapcount(pfn) == length;
+        boolean mayDiscard = isSoleMapper || lazyFree.sparesOtherProcesses(mm, pfn);
         boolean trylockFails = needsLock && k.frames.locked(pfn);
         if (mayDiscard && !staysInSwapCache && !trylockFails) {
             if (cached) {
@@ -390,9 +401,9 @@ public class Batch extends KernelPath {
         for (int i = 0; i < length; i++) {
             // Pass each PTE's dirty bit on to the folio, and count the dirty PTEs. Read each PTE only once, since
             // another CPU may dirty it between two reads.
-            long word = k.mms.rawPte(mm, Ids.vpn(va + i));
-            k.release.keepDirty(word, pfn);
-            dirtyPtes += PteCodec.isDirty(word) ? 1 : 0;
+            long pte = k.mms.rawPte(mm, Ids.vpn(va + i));
+            k.release.keepDirty(pte, pfn);
+            dirtyPtes += PteCodec.isDirty(pte) ? 1 : 0;
         }
         // k.pmd.mappings counts the references that mappings hold: one for each PTE or PMD.
         boolean hasExtraReference = busy || k.frames.refcount(pfn) != k.pmd.mappings(pfn);
@@ -400,13 +411,15 @@ public class Batch extends KernelPath {
             // The folio is kept.
             boolean isPartlyDirty = dirtyPtes > 0 && dirtyPtes < length;
             if (!k.mms.isPmdMapped(mm, va) && isPartlyDirty) {
-                // Linux has cleared the batch before its test, and now restores every PTE as dirty.
+                // Linux clears the batch before it tests the folio, which merges the dirty bits into one. When it puts
+                // the PTEs back, they are therefore all dirty. Clear and set them here for the same effect.
                 long dirtyFirstPte = k.mms.tables().getAndClearAll(mm, va, length);
                 k.mms.tables().setAll(mm, va, dirtyFirstPte, length);
             }
             k.frames.setLazyFree(pfn, false);
             return ResultCode.failed(Errno.EBUSY);
         }
+        // The folio is discarded. Split any PMD first, so that the code below deals only with PTEs.
         if (k.mms.isPmdMapped(mm, va)) {
             k.pmd.splitPmd(mm, va);
         }

@@ -15,8 +15,8 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code collapse_huge_page}: replaces the pages of an aligned range, the <em>sources</em>, with one large folio. The
- * call takes three steps, between which {@code k.calls} holds its range and the new folio:
+ * {@code collapse_huge_page}: replaces the pages of an aligned range, the <em>sources</em>, with one large folio. This
+ * takes three steps. Between them, {@code k.calls} remembers the range and the new folio.
  *
  * <ol>
  *   <li>{@link #collapse} allocates the folio and locks the sources.
@@ -24,14 +24,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #install} maps the folio and releases the sources. {@link #abort} gives up instead.
  * </ol>
  *
- * <p>For example, a range of four addresses maps the pages p0, nothing, p2 and p3. A collapse into the frames 4 to 7
- * copies p0 to p4, zeroes p5, and copies p2 and p3 to p6 and p7. Four PTEs then map the new folio.
+ * <p>For example, a range of four addresses maps frame 0, nothing, frame 2 and frame 3. A collapse into the frames 4 to
+ * 7 copies frame 0 to 4, zeroes frame 5, and copies 2 and 3 to 6 and 7. Four PTEs then map the new folio.
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
  * state ({@link Core}), of which this class uses:
  *
  * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
  *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
  *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
  *   <li>{@code k.guards}: preconditions that several steps share.
@@ -56,8 +56,8 @@ public class Collapse extends KernelPath {
     // ---- begin
 
     /**
-     * Allocates the new folio, and isolates and locks the source pages. Fails with ENOMEM, or EBUSY on an extra
-     * reference.
+     * Allocates the new folio, and locks each source and takes a reference on it. Fails with ENOMEM if the allocation
+     * fails, and with EBUSY if a source has an extra reference.
      *
      * @param pfn the first frame of the new folio, or {@link Ids#NO_PFN} if its allocation fails
      * @param busy whether to act as if another thread held a brief extra reference to a source page
@@ -92,8 +92,8 @@ public class Collapse extends KernelPath {
     }
 
     /**
-     * Requires an aligned range in one readable, private VMA. At least one of its PTEs must be present, and the others
-     * must be empty or map the zero page. No source may be locked, and the frames from {@code pfn} must be free.
+     * Requires an aligned range in one readable, private VMA. At least one PTE must map an ordinary page, and the
+     * others must be empty or map the zero page. No source may be locked, and the frames from {@code pfn} must be free.
      */
     private @Nullable Rejection collapseGuard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
         Rejection rejection = k.guards.alignedRange(mm, va, order);
@@ -116,8 +116,8 @@ public class Collapse extends KernelPath {
         if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
-        // With dynamic tag storage, the new folio would first have to reserve memory for its tags. The model leaves
-        // that out, and does not collapse a tagged VMA then.
+        // On some machines, a page must reserve memory for its tags before it can use them. The model of collapse does
+        // not make that reservation, so it refuses a tagged VMA on those machines.
         if (k.storage.isDynamic() && VmaFlags.mte(k.mms.vma(mm, va))) {
             return Rejection.NOT_TAGGABLE;
         }
@@ -127,13 +127,13 @@ public class Collapse extends KernelPath {
         return anyLocked ? Rejection.FOLIO_LOCKED : k.guards.canAllocate(pfn, order, /* tagged= */ false);
     }
 
-    /** The page mapped at {@code va}, or {@link Ids#NO_PFN}. */
+    /** The page mapped at {@code va}, or {@link Ids#NO_PFN} if the PTE is empty or maps the zero page. */
     private @PfnNo int pageAt(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
         return PteCodec.isPresent(pte) ? PteCodec.pfn(pte) : Ids.NO_PFN;
     }
 
-    /** {@code is_refcount_suitable}: whether the page has references other than mappings and the swap cache. */
+    /** Whether the page has references other than mappings and the swap cache (see {@code is_refcount_suitable}). */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         // The swap cache holds one reference for each page. k.pmd.mappings counts one for each PTE or PMD of the folio.
         int swapCacheReferences = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;

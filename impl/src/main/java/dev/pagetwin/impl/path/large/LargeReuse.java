@@ -10,8 +10,15 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 
-/** {@code do_wp_page} on a large folio that only the faulting process refers to. */
+/**
+ * A write fault on a read-only PTE of a large folio ({@code do_wp_page}). If only the faulting process refers to the
+ * folio, the fault reuses the page instead of copying it.
+ *
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state ({@link Core}). The fault is <em>rejected</em>, and changes nothing, if a precondition does not hold.
+ */
 public class LargeReuse extends KernelPath {
+    /** The ordinary write fault. It reuses a page of a large folio only if that page is exclusive already. */
     private final Cow cow;
 
     public LargeReuse(Core k) {
@@ -19,7 +26,7 @@ public class LargeReuse extends KernelPath {
         cow = new Cow(k);
     }
 
-    /** {@code wp_page_reuse} of one page of a large folio. */
+    /** {@code wp_page_reuse}: makes the page at {@code va} exclusive, and its PTE writable. */
     public long largeReuse(int mm, @VpnNo int va) {
         Rejection rejection = cow.guard(mm, va);
         if (rejection != null) {
@@ -42,12 +49,13 @@ public class LargeReuse extends KernelPath {
     }
 
     /**
-     * {@code __wp_can_reuse_large_anon_folio}: whether all references to the folio are PTEs of this process, apart from
-     * those of a swap cache that the folio can leave.
+     * {@code __wp_can_reuse_large_anon_folio}: whether the PTEs of this process hold all references to the folio.
+     * References of the swap cache are ignored if the folio can be removed from the swap cache now.
      */
     private boolean reusable(int mm, @PfnNo int pfn) {
         int mapcount = k.frames.folioMapcount(pfn);
         int swapCacheRefs = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
+        // If only one page of the folio is still mapped, Linux prefers to copy that page, which frees the whole folio.
         return mapcount > 1
                 && k.frames.refcount(pfn) == mapcount + swapCacheRefs
                 && (swapCacheRefs == 0 || k.release.canFreeSwap(pfn))
@@ -60,6 +68,7 @@ public class LargeReuse extends KernelPath {
      */
     protected boolean mappedByOthers(int mm, @PfnNo int pfn) {
         int otherMappings = k.frames.folioMapcount(pfn);
+        // firstWithPage finds the next present PTE or migration entry in a range of addresses, or returns NO_VPN.
         @VpnNo int va = k.mms.firstWithPage(mm, 0, k.mms.lastVa());
         while (otherMappings > 0 && va != Ids.NO_VPN) {
             long pte = k.mms.pte(mm, va);

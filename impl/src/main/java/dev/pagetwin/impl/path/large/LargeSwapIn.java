@@ -16,9 +16,9 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code do_swap_page} for a large folio, which is read and mapped as a unit. The fault begins with
- * {@code SwapIn.lookup}, which records its address and slot in {@code k.calls}. {@link #read} then reads the aligned
- * group of slots around that slot into a new folio, and {@link #map} maps the folio.
+ * {@code do_swap_page} for a large folio, which is read and mapped as a unit. The fault has three steps.
+ * {@code SwapIn.lookup} records the fault's address and slot in {@code k.calls}. {@link #read} reads the aligned group
+ * of slots around that slot into a new folio. {@link #map} maps the folio.
  *
  * <p>For example, a fault at address 6 finds a swap entry for slot 10, and reads a folio of order 2. The aligned group
  * is the slots 8 to 11, so the faulting page has the index 2 in the folio. The folio is mapped at the addresses 4 to 7,
@@ -94,10 +94,10 @@ public class LargeSwapIn extends KernelPath {
         }
         for (int i = 0; i < pages; i++) {
             k.frames.setData(Ids.pfn(pfn + i), k.swap.data(Ids.slot(firstSlot + i)));
-            // Tell the arch hooks that the slot was read and, without bypass, which page of the swap cache has its
-            // data.
+            // Tell the arch hooks that the slot was read.
             k.arch.swapSlotRead(Ids.slot(firstSlot + i));
             if (!bypass) {
+                // Also tell them which page of the swap cache now has the slot's data.
                 k.arch.swapCacheRead(Ids.slot(firstSlot + i), Ids.pfn(pfn + i));
             }
         }
@@ -122,7 +122,7 @@ public class LargeSwapIn extends KernelPath {
         if (VmaFlags.shared(vma)) {
             return Rejection.FILE_BACKED;
         }
-        // The address at which the folio's first page would be mapped. It is negative if the folio does not fit.
+        // The address at which the folio's first page would be mapped. geometry.vas() is the size of an address space.
         int firstVa = va - indexInFolio(k.calls.slot(mm), order);
         if (firstVa < 0 || !Geometry.aligned(firstVa, order, k.geometry.vas())) {
             return Rejection.NOT_ALIGNED;
@@ -146,8 +146,9 @@ public class LargeSwapIn extends KernelPath {
             if (first + i >= k.geometry.slots()) {
                 return Rejection.SLOT_UNUSED;
             }
-            // The slot belongs to the shmem file. The model has no large shmem folios, so the slot must not get a large
-            // folio in the swap cache, where the file would find it. With bypass the file never sees the folio.
+            // The model has no large shmem folios. If the slot belongs to the shmem file, the file would find this
+            // large folio in the swap cache, so refuse the read. A bypass is harmless, because the file never sees the
+            // folio.
             if (!bypass && k.cache.holdsSlot(Ids.slot(first + i))) {
                 return Rejection.FILE_BACKED;
             }
@@ -156,6 +157,7 @@ public class LargeSwapIn extends KernelPath {
                 return rejection;
             }
         }
+        // Bypass needs a synchronous swap device, and a swap count of 1.
         return bypass && !swapIn.bypassesSwapCache(slot) ? Rejection.NO_BYPASS : null;
     }
 
@@ -168,7 +170,7 @@ public class LargeSwapIn extends KernelPath {
 
     // ---- map
 
-    /** Maps the whole folio if its swap entries are unchanged. Otherwise maps one page or fails with EAGAIN. */
+    /** Ends the fault with {@link #finishFault}, and maps pages read-only. */
     public long map(int mm) {
         return finishFault(mm, /* writable= */ false);
     }
@@ -194,7 +196,7 @@ public class LargeSwapIn extends KernelPath {
         // The address and the slot of the folio's first page.
         int firstVa = va - indexInFolio;
         int firstSlot = slot - indexInFolio;
-        // A folio in the swap cache may have been removed from it meanwhile. A folio that bypassed it cannot change.
+        // Since the read, the folio may have been removed from the swap cache. That cannot happen with bypass.
         boolean folioHoldsSlot = bypass || k.frames.slot(pfn) == slot;
         if (folioHoldsSlot && ptesSame(mm, firstVa, firstSlot, pages)) {
             // Nothing has changed: map the whole folio.
@@ -203,16 +205,17 @@ public class LargeSwapIn extends KernelPath {
             return ResultCode.OK;
         }
         if (bypass) {
-            // Some PTE has changed. The folio is not in the swap cache, so no later fault could find the rest of it.
-            // Free the folio, and let the fault start again.
+            // Some PTE has changed, so the folio cannot be mapped whole. Mapping a part would strand the other pages,
+            // because no later fault could find them in the swap cache. Free the folio, and let the fault start again.
             k.calls.end(mm);
             k.release.put(pfn);
             unclaim(Ids.slot(firstSlot), pages);
             return ResultCode.failed(Errno.EAGAIN);
         }
-        if (!folioHoldsSlot || !swapIn.pteSame(mm, va, slot) || inUse(pfn)) {
-            // Leave the fault to the ordinary path. That fails with EAGAIN if the folio has lost the slot or the
-            // faulting PTE has changed. Otherwise the folio is in use and must stay, so it maps the faulting page.
+        boolean isFaultOutdated = !folioHoldsSlot || !swapIn.pteSame(mm, va, slot);
+        if (isFaultOutdated || inUse(pfn)) {
+            // The ordinary path handles both cases. An outdated fault fails there with EAGAIN. A folio that is in use
+            // cannot be dropped, so the ordinary path maps just the faulting page.
             return swapIn.finishFault(mm, writable);
         }
         // The folio is unused and cannot be mapped whole: drop it, and let the fault start again.
@@ -222,7 +225,7 @@ public class LargeSwapIn extends KernelPath {
         return ResultCode.failed(Errno.EAGAIN);
     }
 
-    /** Requires a swap fault in a private VMA that holds an unlocked large folio. */
+    /** Requires a swap fault in a private VMA. Its folio must be large and unlocked, with no tags being initialised. */
     private @Nullable Rejection mapGuard(int mm) {
         Rejection rejection = swapIn.canMap(mm);
         if (rejection != null) {
@@ -244,20 +247,20 @@ public class LargeSwapIn extends KernelPath {
     }
 
     /**
-     * {@code can_swapin_thp}: whether the {@code pages} PTEs from the address {@code first} can be replaced together.
-     * They must lie in one VMA, be swap entries for consecutive slots from {@code slot}, and agree in their exclusive
-     * bit. {@code first} may lie outside the address space, and the result is then false.
+     * {@code can_swapin_thp}: whether the {@code pages} PTEs from {@code firstVa} can be replaced together. They must
+     * lie in one VMA, be swap entries for consecutive slots from {@code firstSlot}, and agree in their exclusive bit.
+     * Returns false if the range reaches outside the address space.
      */
-    protected boolean ptesSame(int mm, int first, int slot, int pages) {
-        if (first < 0 || first + pages > k.geometry.vas()) {
+    protected boolean ptesSame(int mm, int firstVa, int firstSlot, int pages) {
+        if (firstVa < 0 || firstVa + pages > k.geometry.vas()) {
             return false;
         }
-        long pte = k.mms.pte(mm, Ids.vpn(first));
-        byte vma = k.mms.vma(mm, Ids.vpn(first));
+        long firstPte = k.mms.pte(mm, Ids.vpn(firstVa));
+        byte vma = k.mms.vma(mm, Ids.vpn(firstVa));
+        boolean exclusive = PteCodec.isSwap(firstPte) && PteCodec.swapExclusive(firstPte);
         for (int i = 0; i < pages; i++) {
-            @VpnNo int va = Ids.vpn(first + i);
-            boolean exclusive = PteCodec.isSwap(pte) && PteCodec.swapExclusive(pte);
-            boolean isExpectedEntry = k.mms.pte(mm, va) == k.swap.entry(Ids.slot(slot + i), exclusive);
+            @VpnNo int va = Ids.vpn(firstVa + i);
+            boolean isExpectedEntry = k.mms.pte(mm, va) == k.swap.entry(Ids.slot(firstSlot + i), exclusive);
             if (!isExpectedEntry || k.mms.vma(mm, va) != vma) {
                 return false;
             }
@@ -285,7 +288,7 @@ public class LargeSwapIn extends KernelPath {
             if (i > 0) {
                 k.frames.get(pfn);
             }
-            // An architecture restores tags either for the folio, in restore() above, or for each PTE, in this hook.
+            // Some architectures restore tags for each PTE, in this hook. The others have done it in restore() above.
             k.arch.restoreOne(mm, at, k.mapping.swappedIn(mm, at, pfn), Ids.slot(slot + i), pfn);
             // Set PageAnonExclusive again if the folio is exclusive.
             k.mapping.prepareRemap(pfn, exclusive);

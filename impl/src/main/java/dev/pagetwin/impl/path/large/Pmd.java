@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * After {@link #split}, four PTEs map it: the refcount is 4, and the mapcounts are still 1.
  *
  * <p>The steps are {@link #fault}, {@link #split}, {@link #unmap}, {@link #remap} and {@link #reuse}. The methods
- * marked {@code @Override} are not steps: zap, fork, mprotect and mremap call them when they meet a PMD.
+ * marked {@code @Override} are helpers: zap, fork, mprotect and mremap call them when they meet a PMD.
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
  * state ({@link Core}), of which this class uses:
@@ -77,7 +77,8 @@ public class Pmd extends KernelPath implements PmdMappings {
      * @param pte the value for the first page
      */
     protected void setPmd(int mm, @VpnNo int va, int pages, long pte) {
-        // If the PMD is tagged but the folio has no memory for its tags yet, the entry is made inaccessible.
+        // On some machines, a page must reserve memory for its tags before it can use them. If the PMD gives access to
+        // tags and that reservation is missing, withStorageCheck makes the PMD inaccessible, so that an access faults.
         long entry = k.mapping.withStorageCheck(pte);
         for (int i = 0; i < pages; i++) {
             // advance(entry, i) is the entry with its PFN increased by i.
@@ -87,9 +88,9 @@ public class Pmd extends KernelPath implements PmdMappings {
     }
 
     /**
-     * Calls the {@code set_pte_at} hook for one page of the THP.
+     * Calls the arch hook of {@code set_pte_at} for one page of the THP. The hook may initialise the page's tags.
      *
-     * @param index the page's position in the THP, for the use of subclasses
+     * @param index the page's position in the THP. Only a subclass with a deliberate bug uses it
      */
     protected void syncTags(int mm, @VpnNo int va, long pte, int index) {
         k.mapping.syncTags(mm, va, pte);
@@ -139,7 +140,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         }
         boolean tagged = VmaFlags.mte(k.mms.vma(mm, va));
         k.pages.alloc(pfn, order, /* zero= */ true, tagged, /* zeroTags= */ false);
-        setExclusive(pfn, pmdPages(), true);
+        setExclusive(pfn, pmdPages(), /* value= */ true);
         addRmap(pfn, pmdPages());
         setPmd(mm, va, pmdPages(), PteCodec.present(pfn, Prot.RW, tagged, /* dirty= */ true));
         return ResultCode.OK;
@@ -148,17 +149,18 @@ public class Pmd extends KernelPath implements PmdMappings {
     // ---- split
 
     /**
-     * {@code __split_huge_pmd} as a step of its own: replaces the PMD with one PTE for each page. The folio stays
-     * whole.
+     * {@code __split_huge_pmd}: replaces the PMD with one PTE for each page. The folio stays whole.
      *
-     * @param freeze whether to install migration entries, in preparation for a folio split
+     * @param freeze whether the new PTEs are migration entries, in preparation for a folio split. Migration must then
+     *     hold the folio's lock already
      */
     public long split(int mm, @VpnNo int va, boolean freeze) {
         Rejection rejection = freeze ? requireIsolated(mm, va) : requirePmdStart(mm, va);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        // A pinned page must stay mapped, so its PMD is split into present PTEs even with freeze.
+        // To freeze, turn the PMD into a migration entry, which then splits into one migration entry for each page. A
+        // pinned page must stay mapped, so its PMD is split into present PTEs even with freeze.
         if (freeze && !isExclusiveAndPinned(mm, va)) {
             installMigrationEntry(mm, va);
         }
@@ -185,7 +187,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         }
     }
 
-    /** Takes the references for the additional PTEs of a split PMD. */
+    /** Takes {@code more} references on the folio, for the additional PTEs of a split PMD. */
     protected void getMappings(@PfnNo int pfn, int more) {
         for (int i = 0; i < more; i++) {
             k.frames.get(pfn);
@@ -203,15 +205,15 @@ public class Pmd extends KernelPath implements PmdMappings {
     /** Splits a PMD mapping that lies partly inside and partly outside the range from {@code first} to {@code last}. */
     @Override
     public void splitAcross(int mm, @VpnNo int first, @VpnNo int last) {
-        if (k.mms.isPmdMapped(mm, first) && !pmdLiesWithin(first, first, last)) {
+        if (k.mms.isPmdMapped(mm, first) && !pmdLiesWithin(/* va= */ first, first, last)) {
             splitPmd(mm, first);
         }
-        if (k.mms.isPmdMapped(mm, last) && !pmdLiesWithin(last, first, last)) {
+        if (k.mms.isPmdMapped(mm, last) && !pmdLiesWithin(/* va= */ last, first, last)) {
             splitPmd(mm, last);
         }
     }
 
-    /** Splits the PMD mapping at either end of a range whose VMA flags have changed, if it now spans two VMAs. */
+    /** Called after the VMA flags of a range have changed. Splits the PMD at either end if it now spans two VMAs. */
     @Override
     public void splitAtVmaBoundary(int mm, @VpnNo int first, @VpnNo int last) {
         splitAtVmaBoundary(mm, first);
@@ -255,7 +257,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         }
     }
 
-    /** Does nothing: a migration entry holds no reference. */
+    /** Does nothing, because a migration entry holds no reference. A subclass with a deliberate bug overrides this. */
     protected void zapMigration(@PfnNo int pfn) {}
 
     /** {@code change_huge_pmd}: installs the value {@code pte} that mprotect has computed for a present PMD. */
@@ -329,7 +331,7 @@ public class Pmd extends KernelPath implements PmdMappings {
 
     // ---- migration
 
-    /** Requires a present PMD whose folio is <em>isolated</em>: migration holds the folio's lock and a reference. */
+    /** Requires a present PMD whose folio is <em>isolated</em> for migration, which holds its lock and a reference. */
     private @Nullable Rejection requireIsolated(int mm, @VpnNo int va) {
         Rejection rejection = requirePmdStart(mm, va);
         if (rejection != null) {
@@ -344,7 +346,7 @@ public class Pmd extends KernelPath implements PmdMappings {
 
     /**
      * {@code set_pmd_migration_entry}: replaces the PMD with a migration entry, or fails with EBUSY if the folio is
-     * pinned. Unlike the path for a PTE, it does not call {@code arch_unmap_one}.
+     * pinned. Unlike the code for a PTE, this does not call the arch hook {@code arch_unmap_one}.
      */
     public long unmap(int mm, @VpnNo int va) {
         Rejection rejection = requireIsolated(mm, va);
@@ -380,7 +382,7 @@ public class Pmd extends KernelPath implements PmdMappings {
 
     /**
      * {@code remove_migration_pmd}: replaces a PMD migration entry with a PMD mapping. Does not call
-     * {@code arch_do_swap_page}.
+     * the arch hook {@code arch_do_swap_page}.
      */
     public long remap(int mm, @VpnNo int va) {
         Rejection rejection = requirePmdStart(mm, va);
@@ -414,7 +416,7 @@ public class Pmd extends KernelPath implements PmdMappings {
             return Rejection.NOT_MAPPED;
         }
         @PfnNo int pfn = PteCodec.migrationPfn(entry);
-        // Migration has a destination, but has neither committed the move nor undone it.
+        // The step must wait while the folio has a migration destination that has not replaced it yet.
         if (k.frames.migrationTo(pfn) != Ids.NO_PFN && !k.frames.moved(pfn)) {
             return Rejection.NOT_MOVED;
         }
@@ -423,7 +425,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         return waits ? Rejection.TAGS_LOCKED : null;
     }
 
-    /** The page to remap: the destination after a successful move, otherwise the source. */
+    /** The page to map again: the migration's destination if that has replaced {@code pfn}, otherwise {@code pfn}. */
     protected @PfnNo int migrationTarget(@PfnNo int pfn) {
         return k.frames.moved(pfn) ? k.frames.migrationTo(pfn) : pfn;
     }
@@ -439,10 +441,14 @@ public class Pmd extends KernelPath implements PmdMappings {
     @Override
     public int mappings(@PfnNo int pfn) {
         int tailPages = k.frames.pages(pfn) - 1;
-        int mapped = k.frames.folioMapcount(pfn);
-        // mapped is the sum of the mapcounts of all pages, so it counts each PMD once for every page. Subtract the tail
-        // pages of each PMD, so that the PMD counts once.
-        return tailPages == 0 ? mapped : mapped - tailPages * k.mms.pmdMappingsOf(k.frames.head(pfn));
+        int mapcountSum = k.frames.folioMapcount(pfn);
+        if (tailPages == 0) {
+            return mapcountSum;
+        }
+        // A PMD adds 1 to the mapcount of every page, but holds only one reference. So leave out its tail pages. For
+        // example, one PMD and two PTEs on a THP of 4 pages give the sum 4 + 2, and hold 6 - 3 references.
+        int pmds = k.mms.pmdMappingsOf(k.frames.head(pfn));
+        return mapcountSum - tailPages * pmds;
     }
 
     // ---- reuse
@@ -458,7 +464,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        // A folio that is not exclusive yet becomes so only if the swap cache gives up its references.
+        // To become exclusive, the folio must first leave the swap cache, which holds references to it.
         if (!k.frames.anonExclusive(pfn) && k.frames.inSwapCache(pfn)) {
             k.release.freeSwap(pfn);
         }
