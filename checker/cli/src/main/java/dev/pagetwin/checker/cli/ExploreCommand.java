@@ -133,7 +133,7 @@ final class ExploreCommand extends Command {
         Design chosen = designs.loadOrReference();
         Compare compare = comparison.of(chosen);
         Design tested = seededBug == null ? chosen : seededBug.design();
-        ExhaustiveCheck check = search.check(tested, compare, seededBug, specOnly, depth);
+        ExhaustiveCheck check = search.newCheck(tested, compare, seededBug, specOnly, depth);
         // The cluster is null if the search runs in this JVM.
         try (@Nullable SearchCluster cluster = engine.connect(checkpoint)) {
             return check.run(

@@ -62,7 +62,7 @@ final class ShowCommand extends Command {
         }
         Path requiredFile = ShowOptions.required(file);
         CexFiles.Input input = CexFiles.readUnparsed(requiredFile);
-        StepShow printer = outputs.of(this);
+        StepShow printer = outputs.newStepShow(this);
         if (!printer.usesDesign(input)) {
             String mode = "with --json or --quiet, which do not run the steps";
             rejectOptions(mode, "--design", "--classpath", "--strict");

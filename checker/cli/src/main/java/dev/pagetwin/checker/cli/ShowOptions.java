@@ -64,7 +64,7 @@ public final class ShowOptions {
      *
      * @throws BadInput if an output file is not writable
      */
-    public StepShow of(Command command) {
+    public StepShow newStepShow(Command command) {
         return new StepShow(command, html, itf, json);
     }
 

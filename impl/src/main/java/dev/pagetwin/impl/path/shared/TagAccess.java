@@ -298,12 +298,12 @@ public final class TagAccess implements ArchEnv {
         if (liveBuffers.isEmpty()) {
             return false;
         }
-        return lostBufferTest == null ? !anyNonPresent() : lostBufferTest.test(liveBuffers);
+        return lostBufferTest == null ? !mayNeedSavedTags() : lostBufferTest.test(liveBuffers);
     }
 
     /** Whether a buffer had leaked when the current snapshot was saved, and no page can need saved tags now. */
     private boolean hasLeakedBeforeSnapshot() {
-        return leakedBuffers > 0 && !anyNonPresent();
+        return leakedBuffers > 0 && !mayNeedSavedTags();
     }
 
     /** Sets the test of whether the design has lost any of the allocated buffers. */
@@ -335,7 +335,7 @@ public final class TagAccess implements ArchEnv {
      * Whether a page may be swapped out or migrating, so that the design may still need saved tags: a slot is in use,
      * or a folio is locked, as it is during reclaim and migration.
      */
-    public boolean anyNonPresent() {
+    public boolean mayNeedSavedTags() {
         for (int slot = 0; slot < geometry.slots(); slot++) {
             if (!swap.isFree(Ids.slot(slot))) {
                 return true;

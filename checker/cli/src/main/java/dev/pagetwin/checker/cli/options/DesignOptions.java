@@ -234,7 +234,7 @@ public final class DesignOptions {
      * would stop in those calls before it got to the counterexample. So this method loads a copy of the design without
      * that preparation, and replays the files on the copy first. The results are ignored.
      */
-    public void rehearse(List<Path> files) {
+    public void replayForDebugger(List<Path> files) {
         if (names.size() == 1 && !isBuiltIn(singleName())) {
             DebuggerReplay.replayInAdvance(
                     () -> UserDesign.loadWithoutLeakCheck(className(), runtimeClasspath(), /* testLoader= */ null),

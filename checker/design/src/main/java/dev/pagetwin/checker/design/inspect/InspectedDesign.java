@@ -101,7 +101,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         if (reachable.containsAll(buffers)) {
             return false;
         }
-        boolean mayNeedBuffers = kernel.tagAccess().anyNonPresent();
+        boolean mayNeedBuffers = kernel.tagAccess().mayNeedSavedTags();
         boolean mayBeHidden = mayNeedBuffers && reachable.stream().anyMatch(DirectReferences::mayHideReferences);
         return !mayBeHidden;
     }
@@ -116,7 +116,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         statefulHooks.forEach(hooks -> hooks.leakedTags(report));
         LeakRule leakRule = analysis.leakRule();
         if (leakRule != null) {
-            boolean trylockHasFailed = lockGuard().rules().hasBeenBusy();
+            boolean trylockHasFailed = lockGuard().rules().hasTrylockFailed();
             leakRule.reportLeaks(design, kernel, trylockHasFailed, report);
             // After a failed trylock the design may have deferred its frees, so remaining objects are normal.
             if (!trylockHasFailed) {

@@ -58,7 +58,7 @@ record LeakRule(
             List<Place> exceeded = new ArrayList<>();
             limits.forEach((place, limit) -> {
                 if (limit.applies(isAnyPageResident, trylockHasFailed)
-                        && objectCounts.getOrDefault(place, 0) > processDevicePairs * limit.objects()) {
+                        && objectCounts.getOrDefault(place, 0) > processDevicePairs * limit.allowedObjects()) {
                     exceeded.add(place);
                 }
             });
@@ -71,7 +71,7 @@ record LeakRule(
 
     /** Whether a swap slot is in use, or a folio is isolated for reclaim or migration. */
     private static boolean mayNeedSavedTags(Kernel kernel) {
-        return kernel.tagAccess().anyNonPresent();
+        return kernel.tagAccess().mayNeedSavedTags();
     }
 
     /**

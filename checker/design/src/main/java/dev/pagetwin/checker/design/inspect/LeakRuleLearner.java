@@ -178,7 +178,7 @@ final class LeakRuleLearner {
         ObjectLimit limit = trials.limit();
         limits.put(place, limit);
         fieldsWithLimits.add(place.field());
-        if (limit.objects() > trials.objectsAtBoot()) {
+        if (limit.allowedObjects() > trials.objectsAtBoot()) {
             // The limit allows objects that were created after boot. One of those could be leaked unnoticed.
             fieldsThatCanHideLeaks.add(place.field());
         }

@@ -11,7 +11,7 @@ import dev.pagetwin.checker.design.inspect.graph.ObjectGraph.Place;
  * @param appliesAfterFailedTrylock whether the limit still applies once a trylock has failed. Normally it does not,
  *     since the design may then free its objects later. It does if a trial with failing trylocks has leaked
  */
-record ObjectLimit(int objects, boolean keepsObjectsOfResidentPages, boolean appliesAfterFailedTrylock) {
+record ObjectLimit(int allowedObjects, boolean keepsObjectsOfResidentPages, boolean appliesAfterFailedTrylock) {
     boolean applies(boolean isAnyPageResident, boolean trylockHasFailed) {
         if (isAnyPageResident && keepsObjectsOfResidentPages) {
             return false;

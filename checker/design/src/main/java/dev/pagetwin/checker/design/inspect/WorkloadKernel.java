@@ -255,7 +255,7 @@ final class WorkloadKernel {
             kernel.swapoff.finish(SWAP_DEVICE);
             kernel.swapon.swapon(SWAP_DEVICE);
         }
-        if (kernel.tagAccess().anyNonPresent()) {
+        if (kernel.tagAccess().mayNeedSavedTags()) {
             throw new IllegalStateException("a slot is still in use");
         }
     }

@@ -26,7 +26,7 @@ import java.util.List;
  * <p>The C code may also read {@code folio->swap} straight from memory. The sandbox forwards each access to the
  * {@code struct page} array to {@link #read} or {@link #write}.
  */
-final class HookFolio implements TableMemory.ForwardedWords {
+final class HookFolio implements ForwardingMemory.ForwardedWords {
     /** The scratch page for reading the store: the restore hook copies a slot's saved tags to this page. */
     static final int PEEK_PFN = 0xfffff;
 

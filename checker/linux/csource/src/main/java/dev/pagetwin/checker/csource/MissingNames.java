@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 /**
  * Collects the reasons why the user's kernel C files do not build, so that one error message can list them all. The
  * files are built against pagetwin's <em>stub headers</em>, which imitate only part of the kernel's API. So the usual
- * reason is a name that the stubs lack. {@link UnlinkedNameSearch} supplies the messages of clang, and
+ * reason is a name that the stubs lack. {@link MissingNameSearch} supplies the messages of clang, and
  * {@link ModuleLinker} supplies the messages of the linker.
  */
 final class MissingNames {

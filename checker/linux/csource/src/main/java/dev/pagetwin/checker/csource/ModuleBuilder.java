@@ -230,7 +230,7 @@ final class ModuleBuilder {
     }
 
     private MissingNames findMissingNames(List<String> options) throws IOException {
-        UnlinkedNameSearch search = new UnlinkedNameSearch(clang, shim, directory, sources);
+        MissingNameSearch search = new MissingNameSearch(clang, shim, directory, sources);
         for (Path file : sources.cFiles()) {
             String text = compiledTexts.getOrDefault(file, "");
             Path instrumented = Files.writeString(directory.resolve("probed.c"), coverage.instrument(file, text));

@@ -26,14 +26,14 @@ import java.util.Map;
  * whose name ends in {@code All} handles {@code count} consecutive PTEs.
  *
  * <p>The C code sees the PTEs of all address spaces as one array, with the index {@code mm * PTES_PER_MM + va}. When it
- * reads or writes a PTE, {@link TableMemory} forwards the access to {@link #read} or {@link #write}. Atomic operations,
+ * reads or writes a PTE, {@link ForwardingMemory} forwards the access to {@link #read} or {@link #write}. Atomic operations,
  * TLB flushes and questions about the CPU go through {@link TableImports}.
  *
  * <p>In Linux, the caller of an accessor flushes the TLB for the PTEs that it asked to change. The model expects the
  * accessor to include that flush, so this class adds it. Such work, which Java does in place of the C code, is recorded
  * as a {@link Substitution}. The report can then say that the C code was not tested for it.
  */
-final class TablesInC extends ContpteTables implements TableMemory.ForwardedWords {
+final class TablesInC extends ContpteTables implements ForwardingMemory.ForwardedWords {
     /** The PTEs per address space in the C code's array. Must match pagetwin's C wrappers around the accessors. */
     private static final int PTES_PER_MM = 1 << 16;
 
@@ -89,7 +89,7 @@ final class TablesInC extends ContpteTables implements TableMemory.ForwardedWord
         }
         Map<String, WasmInstance.ImportHandler> handlers = new TableImports(this, coverage).handlers(frames, arch);
         instance = compiler.newSandbox(
-                defines(geometry.cont()), WASM_PAGES, handlers, limits -> new TableMemory(limits, this));
+                defines(geometry.cont()), WASM_PAGES, handlers, limits -> new ForwardingMemory(limits, this));
         get = instance.export("get");
         getLockless = instance.export("get_lockless");
         setPtes = instance.export("set_ptes");
@@ -169,10 +169,10 @@ final class TablesInC extends ContpteTables implements TableMemory.ForwardedWord
 
     /** The index of the PTE that an atomic operation of {@code size} bytes accesses. */
     int indexForAtomic(long address, long size) {
-        if (address < TableMemory.FORWARDED_BASE || size != Long.BYTES) {
+        if (address < ForwardingMemory.FORWARDED_BASE || size != Long.BYTES) {
             throw new Unsupported("an atomic access to something other than a whole PTE");
         }
-        return checkedIndex((int) (address - TableMemory.FORWARDED_BASE) / Long.BYTES);
+        return checkedIndex((int) (address - ForwardingMemory.FORWARDED_BASE) / Long.BYTES);
     }
 
     /** Returns the index, or fails the run if the model has no PTE there. */

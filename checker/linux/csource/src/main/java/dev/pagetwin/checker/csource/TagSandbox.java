@@ -68,7 +68,7 @@ final class TagSandbox {
                 defines(PageTagsForC.fullPageTagBytes(env.geometry())),
                 Heap.wasmPagesFor(heapBytes),
                 importHandlers(),
-                limits -> new TableMemory(limits, hookFolio));
+                limits -> new ForwardingMemory(limits, hookFolio));
         this.locks = new LocksInC(instance.memory()::readCString);
         this.heap = Heap.ofSandbox(instance, heapBytes, Heap.PointerTargets.ANYWHERE);
     }
@@ -80,7 +80,7 @@ final class TagSandbox {
     static List<String> defines(int tagBytes) {
         List<String> defines = new ArrayList<>(List.of(
                 "-DMTE_PAGE_TAG_STORAGE=" + tagBytes,
-                "-DPT_MEM_MAP=" + TableMemory.FORWARDED_BASE + "ul",
+                "-DPT_MEM_MAP=" + ForwardingMemory.FORWARDED_BASE + "ul",
                 "-DPT_PAGE_WORDS=" + HookFolio.PAGE_WORDS,
                 "-DPT_SWAP_WORD=" + HookFolio.SWAP_WORD));
         for (PageFlag flag : PageFlag.values()) {

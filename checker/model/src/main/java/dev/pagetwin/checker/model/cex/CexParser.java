@@ -97,7 +97,7 @@ public final class CexParser {
         // The footer.
         int failingStep = readFailingStep(steps.size());
         List<Difference> differences = DifferenceReader.readDifferences(lines);
-        boolean hasHarm = fields.isNextPresentElseSkip();
+        boolean hasHarm = fields.hasOptionalField();
         End end = null;
         if (hasHarm) {
             // A program may notice the failure only after further steps. An End holds those steps and the harm.

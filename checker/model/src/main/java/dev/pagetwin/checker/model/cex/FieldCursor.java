@@ -47,7 +47,7 @@ final class FieldCursor {
     }
 
     /** Whether the file has the optional field that is due next. If not, the cursor moves on to the following name. */
-    boolean isNextPresentElseSkip() {
+    boolean hasOptionalField() {
         boolean present = lines.nextStartsWith(NAMES.get(nextIndex) + " ");
         if (!present) {
             nextIndex++;

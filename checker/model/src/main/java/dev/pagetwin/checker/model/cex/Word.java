@@ -57,7 +57,7 @@ public record Word(Line line, int offset, String text) {
      *
      * @throws CexException if the key is not among {@code keys}, or is already in {@code values}
      */
-    public void assignTo(Map<String, Word> values, List<String> keys) throws CexException {
+    public void parseKeyValueInto(Map<String, Word> values, List<String> keys) throws CexException {
         // The key is empty if the token has no "=".
         String key = text.substring(0, Math.max(0, text.indexOf('=')));
         if (!keys.contains(key)) {

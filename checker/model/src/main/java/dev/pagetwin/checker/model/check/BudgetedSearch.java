@@ -183,7 +183,7 @@ final class BudgetedSearch {
             return continueSearch(Limit.ofSteps(STEPS_PER_EXTENSION), this::isNew);
         }
         // Each run of this search starts from a freshly booted machine of one of those presets.
-        RandomSearch targetedSearch = new RandomSearch(schedule.onlyFromBootIn(presets), BatchWorkers.threads(1));
+        RandomSearch targetedSearch = new RandomSearch(schedule.withoutReplaysIn(presets), BatchWorkers.threads(1));
         targetedSearch.setUnwantedFailureListener(this::addKnown);
         // Adding the extra steps gives each extension a seed of its own.
         RandomSearch.FailingRun found = targetedSearch.run(

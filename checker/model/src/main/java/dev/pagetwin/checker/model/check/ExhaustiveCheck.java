@@ -98,7 +98,7 @@ public record ExhaustiveCheck(
             boolean verbose,
             FailureWriter writer,
             RunContext context) {
-        return search(new ExhaustivePlan(this).questions(), explorer, remote, engine, verbose, writer, context)
+        return search(new ExhaustivePlan(this).searches(), explorer, remote, engine, verbose, writer, context)
                 .result();
     }
 
@@ -225,7 +225,7 @@ public record ExhaustiveCheck(
             // Save time by not checking the specification's own invariants. Some statistics are then missing, but a
             // JUnit test does not print them anyway.
             searches = new ExhaustivePlan(this)
-                    .questions().stream()
+                    .searches().stream()
                             .map(settings -> settings.withTrustInSpecification(true))
                             .toList();
         } catch (Unsupported limit) {

@@ -34,7 +34,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
      * The searches to run: one for each selected preset that applies to the design. A preset with contpte is normally
      * searched once for each of the design's CPU models.
      */
-    List<ExplorationSettings> questions() {
+    List<ExplorationSettings> searches() {
         Design design = check.design();
         List<Preset> presets = DesignPresets.supportedBy(selectedPresets(), design);
         if (!check.specOnly() && check.wantedBug() == null) {

@@ -84,7 +84,7 @@ final class ActionTable {
      * @param reasons receives, for each action, the ordinal of the reason for its rejection, or {@link
      *     QuickChecks#ENABLED} if it is allowed
      */
-    boolean rejectsAlike(QuickChecks quick, Machine spec, int[] reasons) {
+    boolean implementationRejectsToo(QuickChecks quick, Machine spec, int[] reasons) {
         return quick.rejectsAlike(ops, bindings, kindEnds, spec, reasons);
     }
 

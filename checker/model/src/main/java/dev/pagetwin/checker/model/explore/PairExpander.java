@@ -146,7 +146,7 @@ final class PairExpander extends MachineExpander {
         racedSteps.beginState();
         progressProof.beginState(loaded.machine(), sink);
         // Run the batch of rejected operations. This also fills in the array of rejections.
-        boolean implementationRejectsToo = actionTable.rejectsAlike(quick, loaded.machine(), rejections);
+        boolean implementationRejectsToo = actionTable.implementationRejectsToo(quick, loaded.machine(), rejections);
         if (!implementationRejectsToo || !kernel.isInLoadedState()) {
             checkEachRejection(sink);
         }
@@ -248,7 +248,7 @@ final class PairExpander extends MachineExpander {
                 appliedMonitors != QuickChecks.WRONG && judge.emitIfQuickChecksPass(action, spec, sink);
         if (passedQuickChecks) {
             CoverageCounters.countMonitors(appliedMonitors, sink);
-            progressProof.noteTransition(loaded.machine(), action, spec.machine());
+            progressProof.noteStep(loaded.machine(), action, spec.machine());
         } else {
             judge.setHasSeenChange(true);
             boolean isAcceptedAsRefinement = judge.judgeInFull(action, sink);

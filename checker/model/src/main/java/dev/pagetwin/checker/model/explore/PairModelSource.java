@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param preset the preset name
  * @param design the implementation under test, or null for the specification alone
- * @param fits the design whose tag-saving policy the preset adopts
+ * @param profileDesign the design whose tag-saving policy the preset adopts
  * @param symmetry whether to merge states that differ only in the numbering of ids
  * @param depth the maximum number of steps
  * @param maxStates the number of states beyond which no further level is expanded
@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record PairModelSource(
         String preset,
         @Nullable DesignName design,
-        DesignName fits,
+        DesignName profileDesign,
         boolean symmetry,
         int depth,
         long maxStates,
@@ -39,13 +39,13 @@ public record PairModelSource(
     public ExplorationSettings settings() {
         Preset named = Presets.get(preset);
         DesignName wanted = design;
-        Preset fitting = fits.bug() == null
-                ? DesignPresets.forExhaustiveSearch(named, fits.design())
-                : DesignPresets.withProfileOfDesign(named, fits.design());
+        Preset fitting = profileDesign.bug() == null
+                ? DesignPresets.forExhaustiveSearch(named, profileDesign.design())
+                : DesignPresets.withProfileOfDesign(named, profileDesign.design());
         ExplorationSettings unbounded = new ExplorationSettings(
                 fitting,
                 wanted == null ? null : wanted.design(),
-                fits.compare(),
+                profileDesign.compare(),
                 symmetry,
                 depth,
                 maxStates,

@@ -212,7 +212,7 @@ final class PairStepJudge {
         CoverageCounters.countMonitors(oracleOfChecker.appliedMonitors(), sink);
         // Unless the step had a race or an added allocation failure, it may help to prove that calls can finish.
         if (!loaded.isTakingVariant()) {
-            progressProof.noteTransition(
+            progressProof.noteStep(
                     loaded.machine(), action, refined.outcome().machine());
         }
         if (refined.differsFromReference()) {

@@ -53,7 +53,7 @@ final class ProgressProof {
      *
      * @param action the number of the step's operation in the {@link ActionTable}
      */
-    void noteTransition(Machine before, int action, Machine after) {
+    void noteStep(Machine before, int action, Machine after) {
         if (hasStepThatLowersMeasure) {
             return;
         }

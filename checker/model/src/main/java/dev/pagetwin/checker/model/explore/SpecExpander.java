@@ -58,7 +58,7 @@ final class SpecExpander extends MachineExpander {
             if (rejection == null) {
                 Machine after = take(action, sink);
                 takeWithLaterAllocationFailing(action, sink);
-                progressProof.noteTransition(loaded.machine(), action, after);
+                progressProof.noteStep(loaded.machine(), action, after);
                 isStuck = isStuck && changesNothing(action, after);
             } else {
                 sink.count(CoverageCounters.indexOfRejection(actionTable.kind(action), rejection));

@@ -32,7 +32,7 @@ public final class LockRules {
     /** Names a lock and the line that took it, for messages. */
     private final Function<LockAcquisition, String> describe;
 
-    private boolean hasBeenBusy;
+    private boolean hasTrylockFailed;
 
     /**
      * One acquisition of a lock.
@@ -126,7 +126,7 @@ public final class LockRules {
     }
 
     /**
-     * Decides whether a trylock fails, and remembers a failure for {@link #hasBeenBusy}. A trylock fails only if the
+     * Decides whether a trylock fails, and remembers a failure for {@link #hasTrylockFailed}. A trylock fails only if the
      * test has asked {@link BusyLock} to pretend that another CPU holds the lock. Even then it succeeds in these cases,
      * where no other CPU could hold the lock:
      *
@@ -143,7 +143,7 @@ public final class LockRules {
         }
         boolean othersAreExcluded = holds(wanted.lock()) || holdsOuterLockExclusively(wanted.lock());
         boolean isBusy = !othersAreExcluded && BusyLock.failsTrylock(wanted.lock(), () -> describe.apply(wanted));
-        hasBeenBusy |= isBusy;
+        hasTrylockFailed |= isBusy;
         return isBusy;
     }
 
@@ -152,8 +152,8 @@ public final class LockRules {
     }
 
     /** Whether a trylock has ever failed. If so, the design may have deferred work, such as freeing memory. */
-    public boolean hasBeenBusy() {
-        return hasBeenBusy;
+    public boolean hasTrylockFailed() {
+        return hasTrylockFailed;
     }
 
     /** Describes a cycle, as in "takes B under A, but earlier took A under B". */

@@ -164,7 +164,7 @@ public final class RunSchedule {
     }
 
     /** A schedule for the same design in other presets, without replays. */
-    public RunSchedule onlyFromBootIn(List<Preset> presets) {
+    public RunSchedule withoutReplaysIn(List<Preset> presets) {
         return new RunSchedule(design, compare, presets, /* bugRuns= */ List.of());
     }
 

@@ -149,7 +149,7 @@ final class ConformCommand extends Command {
             ConformanceReport report = ConformanceReport.of(conformance, release);
             // The model differs from Linux in some known ways, called limits. The report lists the limits that no
             // workload has shown. That list means something only if all workloads have run.
-            return names.isEmpty() ? report : report.withoutUnseenLimits();
+            return names.isEmpty() ? report : report.withoutUnseenTitles();
         }
     }
 }

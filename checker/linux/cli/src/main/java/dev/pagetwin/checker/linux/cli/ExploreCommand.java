@@ -134,7 +134,7 @@ final class ExploreCommand extends TargetCommand {
     private RunResult compileAndExplore(int workers, int maxSteps, RunContext context) {
         SourceDesign design = target.sources().compileDesign();
         ExhaustiveCheck check =
-                search.check(design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
+                search.newCheck(design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
         SourceVerdict verdict = new SourceVerdict(design, comparison.of(design), context);
         // verdict.explore starts the search. It supplies the failureWriter, which saves a failure as a counterexample
         // unless the files have the same failure without the patch.

@@ -149,7 +149,7 @@ final class SetupCommand extends Command {
 
     /** Prints the Kconfig fragment that a kernel needs. */
     private int printNeededOptions() {
-        out().print(KernelConfig.enough());
+        out().print(KernelConfig.defaultFragment());
         return ExitCode.PASS;
     }
 

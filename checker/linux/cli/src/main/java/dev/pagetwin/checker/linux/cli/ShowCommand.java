@@ -91,7 +91,7 @@ final class ShowCommand extends Command {
             throw new BadInput(given + ": a litmus test needs --serve; pagetwin linux run prints its outcomes");
         }
         CexFiles.Input input = CexFiles.readUnparsed(given);
-        StepShow printer = outputs.of(this);
+        StepShow printer = outputs.newStepShow(this);
         Output.checkWritableFile("--c", reproducerFile);
         // Null if the file holds steps of the model, and not system calls.
         KernelCex kernelCex = KernelMail.find(input.name(), input.bytes());

@@ -73,9 +73,9 @@ public final class PatchedSources {
             if (!before.words().equals(after.words())) {
                 // withMacros gives a function's tokens together with the tokens of the macros that it uses.
                 List<List<String>> oldFunctions =
-                        before.functions().stream().map(before::withMacros).toList();
+                        before.functions().stream().map(before::wordsWithMacros).toList();
                 List<SourceFunction> changedFunctions = after.functions().stream()
-                        .filter(function -> !oldFunctions.contains(after.withMacros(function)))
+                        .filter(function -> !oldFunctions.contains(after.wordsWithMacros(function)))
                         .toList();
                 List<List<String>> oldBlocks = name.endsWith(".S") ? List.of() : blocksOf(before);
                 changes.add(new Change(name, copy, changedFunctions, oldBlocks, before, after));

@@ -72,7 +72,7 @@ final class CallFacts {
                 int va = call.va() + granulesRead / granules.size();
                 int granule = granules.get(granulesRead % granules.size());
                 granulesRead++;
-                addFact("data", data.fact(remark.value(), va, granule), /* isInSwap= */ false);
+                addFact("data", data.byteRead(remark.value(), va, granule), /* isInSwap= */ false);
             }
             case FAULT -> counters.countFault();
             // An allocation was made to fail, or the model lacks a feature. The faults in Linux are then unknown.

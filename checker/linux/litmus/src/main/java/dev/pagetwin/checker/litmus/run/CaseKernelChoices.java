@@ -65,13 +65,13 @@ final class CaseKernelChoices implements KernelChoices {
     }
 
     /** A release as a user names it, such as {@code 6.12}. */
-    static String number(LinuxRelease release) {
+    static String versionNumber(LinuxRelease release) {
         return release.text().substring("linux-".length());
     }
 
-    /** The {@link #number} of the run's release; empty if both have acted alike so far. */
+    /** The {@link #versionNumber} of the run's release; empty if both have acted alike so far. */
     String chosenReleaseNumber() {
-        return chosenRelease == null ? "" : number(chosenRelease);
+        return chosenRelease == null ? "" : versionNumber(chosenRelease);
     }
 
     /** Sets whether an allocation may be made to fail from now on. */

@@ -111,7 +111,7 @@ final class DataValues {
      *
      * @param value the model's value of the page, or {@link RunOutcome#NOTHING} if the read has faulted
      */
-    String fact(String value, int va, int granule) {
+    String byteRead(String value, int va, int granule) {
         if (value.equals(RunOutcome.NOTHING)) {
             return value;
         }

@@ -58,7 +58,7 @@ public final class Errors {
         return call.has(Arg.MTE)
                 && memory.mapsDiskFile(Mappings.vma(call))
                 // The specification can predict an mmap with these arguments.
-                && Mappings.MMAP.limit().test(memory, call)
+                && Mappings.MMAP.specificationCovers().test(memory, call)
                 // With wide=yes the mapping would go on for 4 GiB, beyond the range that the next line checks.
                 && !call.has(Arg.WIDE)
                 && memory.allVmasMatch(call.range(), vma -> !vma.mapped());

@@ -107,7 +107,7 @@ public final class Memory {
         return ExecutorLimits.hasValidArguments(this, call)
                 // The conditions that Linux sets, and then those that the specification adds.
                 && rule.precondition().test(this, call)
-                && rule.limit().test(this, call);
+                && rule.specificationCovers().test(this, call);
     }
 
     boolean mapsDiskFile(Vma vma) {

@@ -16,13 +16,13 @@ import java.util.function.UnaryOperator;
  * whole program can be sent to a kernel at once.
  *
  * @param precondition what Linux requires; without it the call fails or does something else
- * @param limit what this specification or the test program requires, although Linux does not
+ * @param specificationCovers what this specification or the test program requires, although Linux does not
  * @param judge checks what the process observed, and makes the changes to the state that depend on the observation
  * @param effect the changes to the state that happen whatever the process observed
  */
 record Rule(
         BiPredicate<Memory, Call> precondition,
-        BiPredicate<Memory, Call> limit,
+        BiPredicate<Memory, Call> specificationCovers,
         Judge judge,
         BiFunction<Memory, Call, Memory> effect) {
     static final BiPredicate<Memory, Call> ALWAYS = (memory, call) -> true;
@@ -63,12 +63,12 @@ record Rule(
 
     /** Returns this rule with one more precondition. */
     Rule withPrecondition(BiPredicate<Memory, Call> more) {
-        return new Rule(precondition.and(more), limit, judge, effect);
+        return new Rule(precondition.and(more), specificationCovers, judge, effect);
     }
 
     /** Returns this rule with one more limit. */
     Rule definedOnlyIf(BiPredicate<Memory, Call> more) {
-        return new Rule(precondition, limit.and(more), judge, effect);
+        return new Rule(precondition, specificationCovers.and(more), judge, effect);
     }
 
     /** Whether this rule is {@link #INVISIBLE}, or derived from it. */

@@ -58,7 +58,7 @@ public record LitmusReport(
      * @param skipped sentences on the cases that this kernel cannot run
      * @param idleSettings sentences on the settings of the test that had no effect
      */
-    public List<String> extent(List<String> skipped, List<String> idleSettings) {
+    public List<String> describeWhatWasTested(List<String> skipped, List<String> idleSettings) {
         List<String> lines = new ArrayList<>(table.tested().describeRuns());
         lines.addAll(skipped);
         lines.addAll(idleSettings);
@@ -79,7 +79,7 @@ public record LitmusReport(
         if (coverage != null) {
             String functionsRun = coverage.measureLinesOnly(
                             table.tested().results().ranByCalls())
-                    .functionsThatRan();
+                    .whereChangedCodeRan();
             if (!functionsRun.isEmpty()) {
                 lines.add("the calls ran " + functionsRun);
             } else if (finished) {

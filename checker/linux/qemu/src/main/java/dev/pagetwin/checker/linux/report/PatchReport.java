@@ -88,7 +88,7 @@ public record PatchReport(Series series, RunContext context) {
     }
 
     private static List<String> codeLines(String where, CoverageReport ran) {
-        String functions = ran.functionsThatRan();
+        String functions = ran.whereChangedCodeRan();
         return wrap("Changed code that ran " + where + ": " + (functions.isEmpty() ? "none recorded" : functions));
     }
 

@@ -46,7 +46,7 @@ public record ChangeResults(KernelRun run, Policy policy) {
         List<ReportedChange> reported = new ArrayList<>();
         for (Change change : changes) {
             Finding example = change.counterexample();
-            String name = FailureReporter.baseFileName(example);
+            String name = FailureReporter.fileNameStem(example);
             boolean isNew = run.summary().recordChangeIfNew(name, change.signature());
             if (isNew) {
                 Supplier<String> culprit = policy.findCulprit.apply(change);
@@ -55,7 +55,7 @@ public record ChangeResults(KernelRun run, Policy policy) {
                 TestResult test = VerdictTable.judge(evidence)
                         .withDetail(String.join("\n", ChangeText.details(change, transitions)));
                 Path file = run.failureReporter().path(example, name + Counterexamples.EXTENSION);
-                test = new FailurePages(run)
+                test = new FailurePageStates(run)
                         .withHtmlReport(test, example, run.failureReporter().cex(example, file));
                 boolean isWritten = run.failureReporter().write(example, file);
                 tests.add(isWritten ? test.withCounterexample(file) : test);

@@ -117,7 +117,7 @@ record CheckPlanner(
         // With --fail-fast, the early search may end soon. So it starts with one thread, since booting guests for more
         // threads may not pay off.
         boolean mayEndSoon = index == null && hasEarlySearch() && run.target().failFast();
-        long singleThreadedSteps = mayEndSoon ? SearchBudget.BEFORE_SECOND_GUESTS : 0;
+        long singleThreadedSteps = mayEndSoon ? SearchBudget.SINGLE_THREADED_STEPS : 0;
         return setup.open(plan, shares, singleThreadedSteps);
     }
 

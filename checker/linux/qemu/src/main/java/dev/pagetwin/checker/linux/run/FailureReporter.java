@@ -79,7 +79,7 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
 
     private TestResult writeAndReport(Bug bug) {
         Finding finding = bug.finding();
-        TestResult test = result(baseFileName(finding), bug);
+        TestResult test = result(fileNameStem(finding), bug);
         if (bug.isKnown()) {
             return test;
         }
@@ -111,7 +111,7 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
      * Returns the name of a failure's file, without an extension. The name has the first 60 characters of the failure's
      * title, and a hash that tells programs apart without revealing them.
      */
-    public static String baseFileName(Finding finding) {
+    public static String fileNameStem(Finding finding) {
         return String.format(
                 Locale.ROOT,
                 "%.60s-%08x",

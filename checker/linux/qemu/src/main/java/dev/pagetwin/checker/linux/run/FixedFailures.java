@@ -62,7 +62,7 @@ record FixedFailures(KernelRun run) {
                 run.knownSignatures(),
                 run.context().stop());
         Judgement judgement = reversed.judge(baseFailure, /* shrink= */ true);
-        if (judgement instanceof Judgement.New fixed && fixed.finding().completesAlikeOn(run.runner(), unpatched)) {
+        if (judgement instanceof Judgement.New fixed && fixed.finding().isFixedOn(run.runner(), unpatched)) {
             return fixed.finding();
         }
         return null;

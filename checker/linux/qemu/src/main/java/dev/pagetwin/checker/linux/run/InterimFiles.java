@@ -64,7 +64,7 @@ final class InterimFiles implements Bugs.Listener {
 
     /** Writes a failure, and adds its file to {@code written}. Returns true if the write worked and the file is new. */
     private boolean write(FailureReporter reporter, Finding finding, String suffix, Set<Path> written) {
-        Path file = reporter.path(finding, FailureReporter.baseFileName(finding) + suffix + Counterexamples.EXTENSION);
+        Path file = reporter.path(finding, FailureReporter.fileNameStem(finding) + suffix + Counterexamples.EXTENSION);
         // Stop trying after the first failed write, so that a full disk is reported only once.
         if (hasEveryWriteSucceeded) {
             hasEveryWriteSucceeded = reporter.write(finding, file);

@@ -150,7 +150,7 @@ public final class KernelReplay {
             if (differsFromFile) {
                 test = test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail());
             }
-            run.addBugResult(bug, new FailurePages(run).withPageStates(test, bug));
+            run.addBugResult(bug, new FailurePageStates(run).withPageStates(test, bug));
             if (context.failsRun(test)) {
                 return bug.finding();
             }

@@ -88,7 +88,7 @@ public record KernelShrink(KernelRun run) {
         FailureReporter reporter = run.failureReporter().forBug(run.asBug(shrunk, judgement));
         boolean fromStdin = inputFile.toString().equals("-");
         String name = fromStdin
-                ? FailureReporter.baseFileName(shrunk) + Counterexamples.EXTENSION
+                ? FailureReporter.fileNameStem(shrunk) + Counterexamples.EXTENSION
                 : String.valueOf(inputFile.getFileName());
         Path output = reporter.path(shrunk, name);
         ShrunkFile evidence = new ShrunkFile(

@@ -89,7 +89,7 @@ record LitmusReporter(
      */
     private List<TestResult> judgeUnmetClaims() {
         boolean showsCases = !triage.hasPossibleSecurityBug();
-        FailurePages pageStates = new FailurePages(run);
+        FailurePageStates pageStates = new FailurePageStates(run);
         List<TestResult> results = new ArrayList<>();
         for (UnmetClaim unmet : ClaimCheck.unmetIn(table, showsCases)) {
             TestResult result = LitmusVerdicts.judge(new OpenClaim(unmet));
@@ -130,7 +130,7 @@ record LitmusReporter(
             ClaimCheck.witnessesIn(table).forEach(witness -> lines.addAll(Wrap.words("  - ", witness)));
         }
         List<String> whatWasTested =
-                mustHideRunCounts() ? skippedCases : report().extent(skippedCases, ineffectiveSettings());
+                mustHideRunCounts() ? skippedCases : report().describeWhatWasTested(skippedCases, ineffectiveSettings());
         for (String statement : whatWasTested) {
             lines.addAll(Wrap.words("  - ", statement));
         }

@@ -185,7 +185,7 @@ final class LitmusRun {
         }
         List<TestResult> results = run.summary().tests();
         for (int i = earlierResultCount; i < results.size(); i++) {
-            if (results.get(i).name().equals(FailureReporter.baseFileName(bug.finding()))) {
+            if (results.get(i).name().equals(FailureReporter.fileNameStem(bug.finding()))) {
                 results.set(i, debugger.withKernelLog(results.get(i), bug));
             }
         }

@@ -40,7 +40,7 @@ public record SearchBudget(long steps, long extended) {
      * With {@code --fail-fast}, a search of a patch uses only one thread, and so one guest of each kernel, for this
      * many steps. Most failures show within them.
      */
-    public static final int BEFORE_SECOND_GUESTS = 2_000;
+    public static final int SINGLE_THREADED_STEPS = 2_000;
 
     /** The steps that each job is charged for taking VMs from their pool and giving them back. */
     static final int JOB_OVERHEAD = 3;

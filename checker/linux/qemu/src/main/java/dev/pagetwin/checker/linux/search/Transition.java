@@ -141,7 +141,7 @@ public record Transition(
      * Whether the patched kernel can be compared with the unpatched one after these calls. An injected failure rules
      * that out. So does a call that picks other pages in each boot, which has the flag {@code NOT_COMPARED}.
      */
-    public static boolean allowComparingKernels(List<Move> moves) {
+    public static boolean canCompareKernelsAfter(List<Move> moves) {
         return moves.stream().noneMatch(move -> move.hasInjectedFailure() || move.has(CallRow.Flag.NOT_COMPARED));
     }
 }

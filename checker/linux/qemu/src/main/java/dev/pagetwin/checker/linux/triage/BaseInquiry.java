@@ -172,7 +172,7 @@ final class BaseInquiry {
         // The budget limits the work that the variants may take. A possible security bug can get a larger budget.
         int budget = disputed.deservesExhaustiveSweeps() ? BaseSweeps.EXHAUSTIVE_BUDGET : Timing.DEFAULT_BUDGET;
         Stream<Finding> variants = Timing.variants(base, trimmed, budget);
-        Finding retimed = sweeps.findInAll(Question.OTHER_TIMING, budget, variants, this::baseShowsRetimed);
+        Finding retimed = sweeps.findFirst(Question.OTHER_TIMING, budget, variants, this::baseShowsRetimed);
         if (retimed == null) {
             return Optional.empty();
         }
@@ -233,7 +233,7 @@ final class BaseInquiry {
                 .map(setup -> new Program(setup, trimmed.program().calls()))
                 .filter(this::canRunUnchanged)
                 .map(trimmed::withLastProgram);
-        Finding other = sweeps.findInAll(
+        Finding other = sweeps.findFirst(
                 Question.OTHER_SETTINGS,
                 BaseSweeps.UNLIMITED_BUDGET,
                 variants,

@@ -40,7 +40,7 @@ final class BaseSweeps {
     @Nullable
     Finding findWithinBudget(Question question, int budget, Stream<Finding> variants, Predicate<Finding> showsBug) {
         long limit = base.cost() + budget;
-        return findInAll(question, budget, variants.takeWhile(variant -> base.cost() < limit), showsBug);
+        return findFirst(question, budget, variants.takeWhile(variant -> base.cost() < limit), showsBug);
     }
 
     /**
@@ -51,7 +51,7 @@ final class BaseSweeps {
      *     nothing, the sweep is logged as unfinished.
      */
     @Nullable
-    Finding findInAll(Question question, int budget, Stream<Finding> variants, Predicate<Finding> showsBug) {
+    Finding findFirst(Question question, int budget, Stream<Finding> variants, Predicate<Finding> showsBug) {
         long limit = base.cost() + budget;
         // Noise.decide tests the variants in order, until one shows the bug. That variant is the decision's witness.
         Noise.Decision<Finding> decision =

@@ -547,7 +547,7 @@ class JudgeTest {
         String base = "leak 4 committed memory on mmap";
         Finding leak = finding(base, Program.parse("setup; mmap"));
 
-        assertThat(leak.completesAlikeOn(runner(patched), runner(base))).isEqualTo(fixed);
+        assertThat(leak.isFixedOn(runner(patched), runner(base))).isEqualTo(fixed);
     }
 
     @Test

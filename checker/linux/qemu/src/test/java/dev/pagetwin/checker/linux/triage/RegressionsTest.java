@@ -111,7 +111,7 @@ class RegressionsTest {
         String base = "lost-data on madvise.pageout, load";
         Finding bug = JudgeTest.finding(base, Program.parse("setup; mmap; store data=1; madvise.pageout; load"));
 
-        assertThat(bug.completesAlikeOn(JudgeTest.runner(patched), JudgeTest.runner(base)))
+        assertThat(bug.isFixedOn(JudgeTest.runner(patched), JudgeTest.runner(base)))
                 .isEqualTo(fixed);
     }
 

@@ -87,7 +87,7 @@ public final class SizeShrinker {
      * get only quick checks here. So a replay with every check may find the failure at an earlier step.
      */
     public SizedRun shrink() {
-        best.offer(best.run().withOnlyTheLastRace());
+        best.offer(best.run().withRaceOnlyInLastStep());
         List<Op> withoutRaces = best.ops().stream().map(Raced::without).toList();
         best.offer(new SizedRun(best.bounds(), withoutRaces));
         // A synchronous swap device makes a run simpler. But a small machine is a named configuration, such as

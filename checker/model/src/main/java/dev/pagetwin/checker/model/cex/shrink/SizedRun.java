@@ -35,7 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record SizedRun(Bounds bounds, List<Op> ops) {
     /** Removes the <em>races</em> (actions of another CPU in the middle of a step) from all steps but the last. */
-    SizedRun withOnlyTheLastRace() {
+    SizedRun withRaceOnlyInLastStep() {
         List<Op> withoutRaces = ops.stream().map(Raced::without).toList();
         int last = ops.size() - 1;
         // Put the original last step back.

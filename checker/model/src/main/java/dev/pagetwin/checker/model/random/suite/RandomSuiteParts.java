@@ -74,7 +74,7 @@ final class RandomSuiteParts {
         RunSchedule schedule = new RunSchedule(Reference.MTE, Compare.STATE, presets, knownBugs);
         runs.addFirstRuns(schedule, /* count= */ 4_000);
         List<Preset> presetsWithUniqueOperation = presetsWithUniqueOperation();
-        RunSchedule withoutReplays = schedule.onlyFromBootIn(presetsWithUniqueOperation);
+        RunSchedule withoutReplays = schedule.withoutReplaysIn(presetsWithUniqueOperation);
         runs.addFirstRuns(withoutReplays, /* count= */ 50 * presetsWithUniqueOperation.size());
     }
 

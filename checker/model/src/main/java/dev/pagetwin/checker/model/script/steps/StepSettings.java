@@ -59,9 +59,9 @@ final class StepSettings {
         do {
             Word word = words.next();
             if (keyword.is("profile")) {
-                word.assignTo(profile, BoundsReader.PROFILE_KEYS);
+                word.parseKeyValueInto(profile, BoundsReader.PROFILE_KEYS);
             } else if (word.text().contains("=")) {
-                word.assignTo(sizes, BoundsReader.SIZE_KEYS);
+                word.parseKeyValueInto(sizes, BoundsReader.SIZE_KEYS);
             } else if (preset != null) {
                 throw word.unexpected("only one preset");
             } else {

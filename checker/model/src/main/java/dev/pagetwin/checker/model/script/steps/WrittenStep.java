@@ -47,7 +47,7 @@ record WrittenStep(
         while (!word.isEndOfLine() && !word.is("=")) {
             // Any step may also have the argument race=, which says what another CPU does during the step.
             boolean isRace = word.text().startsWith(Raced.ARGUMENT + "=");
-            word.assignTo(arguments, isRace ? List.of(Raced.ARGUMENT) : keys);
+            word.parseKeyValueInto(arguments, isRace ? List.of(Raced.ARGUMENT) : keys);
             word = words.next();
         }
         for (String key : keys) {

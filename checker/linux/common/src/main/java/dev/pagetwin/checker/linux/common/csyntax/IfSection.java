@@ -23,7 +23,7 @@ public record IfSection(List<Arm> arms) {
         }
 
         /** Whether code inserted just before this line would be inside the arm. */
-        public boolean reaches(int line) {
+        public boolean containsInsertionBefore(int line) {
             return first() < line && line <= last;
         }
 

@@ -71,7 +71,7 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
      * Returns the words of a function, followed by the words of the macros that the function uses. Only macros that are
      * defined in this file count. The result does not depend on comments or layout.
      */
-    public List<String> withMacros(SourceFunction function) {
+    public List<String> wordsWithMacros(SourceFunction function) {
         Map<String, List<Unit>> macrosNotYetAdded = units.stream()
                 .filter(SourceFile::definesMacro)
                 .collect(Collectors.groupingBy(Unit::name, HashMap::new, Collectors.toList()));

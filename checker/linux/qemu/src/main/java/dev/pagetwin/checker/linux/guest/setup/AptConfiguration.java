@@ -93,7 +93,7 @@ record AptConfiguration(Path directory, Suite suite, String architecture, Mirror
                 "Acquire::Retries \"1\";",
                 "Acquire::http::Timeout \"20\";",
                 "Acquire::https::Timeout \"20\";"));
-        boolean allowsExpiredLists = mirror.expired();
+        boolean allowsExpiredLists = mirror.allowExpired();
         if (allowsExpiredLists) {
             lines.add("Acquire::Check-Valid-Until \"false\";");
         }

@@ -36,7 +36,7 @@ public final class KernelConfig {
     private KernelConfig() {}
 
     /** The text of {@code kernel.config}: a fragment for {@code merge_config.sh} that is enough for the tests. */
-    public static String enough() {
+    public static String defaultFragment() {
         return Resource.text(KernelConfig.class, FILE);
     }
 
@@ -47,7 +47,7 @@ public final class KernelConfig {
 
     /** The options without which nothing can be tested. */
     public static List<String> required() {
-        return enough().lines()
+        return defaultFragment().lines()
                 .dropWhile(line -> !line.equals("# " + REQUIRED_HEADING))
                 .skip(1)
                 .takeWhile(line -> !line.isEmpty())
@@ -64,7 +64,7 @@ public final class KernelConfig {
         Map<String, List<String>> lacking = new LinkedHashMap<>();
         // A blank line resets the heading to "". The options of a group without a heading are not checked.
         String heading = "";
-        for (String line : enough().lines().toList()) {
+        for (String line : defaultFragment().lines().toList()) {
             String option = optionName(line);
             if (!line.startsWith("CONFIG_")) {
                 heading = line.replaceFirst("^# ", "");

@@ -19,9 +19,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     plus {@code -security}. If null, the mirror in the host's apt sources is used, or else Debian's default mirror
  * @param keyring the file with Debian's keys, normally {@link #KEYRING}. If it is missing, the keys are downloaded from
  *     the host's distribution
- * @param expired whether to accept correctly signed package lists after their Valid-Until date
+ * @param allowExpired whether to accept correctly signed package lists after their Valid-Until date
  */
-public record Mirror(@Nullable String url, Path keyring, boolean expired) {
+public record Mirror(@Nullable String url, Path keyring, boolean allowExpired) {
     /** The keyring installed by debian-archive-keyring. */
     public static final Path KEYRING = Path.of("/usr/share/keyrings/debian-archive-keyring.gpg");
 

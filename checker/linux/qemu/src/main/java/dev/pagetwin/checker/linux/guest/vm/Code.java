@@ -99,7 +99,7 @@ public record Code(int[] bounds) {
     }
 
     /** Counts the runs that have an instruction outside {@code known}. */
-    public int countRunsNotCoveredBy(BitSet known) {
+    public int countStretchesNotCoveredBy(BitSet known) {
         int count = 0;
         for (int i = 0; i < bounds.length; i += 2) {
             if (hasUnknownInstruction(i, known)) {

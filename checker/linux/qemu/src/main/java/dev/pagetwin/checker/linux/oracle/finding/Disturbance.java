@@ -42,7 +42,7 @@ public record Disturbance(int micros, int pages) {
      */
     public Finding applyTo(Finding finding) {
         List<Program> earlierPrograms = new ArrayList<>(finding.earlier());
-        earlierPrograms.add(earlier(finding.program().setup()));
+        earlierPrograms.add(allocatingProgram(finding.program().setup()));
         Failure failure = finding.failure();
         return new Finding(
                 earlierPrograms,
@@ -56,7 +56,7 @@ public record Disturbance(int micros, int pages) {
      * @param setup the settings of the test program. Both programs run in one boot, so they get the same boot settings
      *     and swap device
      */
-    public Program earlier(Call setup) {
+    public Program allocatingProgram(Call setup) {
         Program program = Program.parse("setup pages=%1$d; mmap len=%1$d; store len=%1$d data=1".formatted(pages));
         return new Program(
                 Runner.bootSettings(setup).with(Arg.PAGES, pages).with(Arg.SWAP, setup.get(Arg.SWAP)), program.calls());

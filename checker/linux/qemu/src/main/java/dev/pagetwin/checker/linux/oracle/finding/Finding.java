@@ -213,7 +213,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * before the failure must also have the same results as on the failing kernel. Otherwise a kernel that merely
      * refuses these calls, and so never gets to the bug, would count as fixed.
      */
-    public boolean completesAlikeOn(Runner fixed, Runner failing) {
+    public boolean isFixedOn(Runner fixed, Runner failing) {
         Outcome onFixed = fixed.run(earlier, program, /* profile= */ false);
         Trace onFailing = failing.run(earlier, program, /* profile= */ false).trace();
         int callsBeforeFailure =

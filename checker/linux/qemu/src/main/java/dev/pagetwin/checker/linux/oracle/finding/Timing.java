@@ -58,17 +58,17 @@ public final class Timing {
     }
 
     /** The programs of a finding without their races, signals and injected failures. */
-    public static Finding withoutTimedEvents(Finding finding) {
+    public static Finding withoutRacesAndInjections(Finding finding) {
         List<Program> earlier =
-                finding.earlier().stream().map(Timing::withoutTimedEvents).toList();
-        return new Finding(earlier, withoutTimedEvents(finding.program()), finding.failure());
+                finding.earlier().stream().map(Timing::withoutRacesAndInjections).toList();
+        return new Finding(earlier, withoutRacesAndInjections(finding.program()), finding.failure());
     }
 
     /**
      * Removes the races, signals and injected failures from one program, by setting their arguments to 0. That can
      * leave a later call with undefined behaviour, and such calls are dropped.
      */
-    private static Program withoutTimedEvents(Program program) {
+    private static Program withoutRacesAndInjections(Program program) {
         return program.map(call -> call.with(Arg.RACE, 0)
                         .with(Arg.KILL, 0)
                         .with(Arg.DELAY, 0)

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.PatchReport;
 import dev.pagetwin.checker.linux.report.Topic;
-import dev.pagetwin.checker.linux.run.FailurePages;
+import dev.pagetwin.checker.linux.run.FailurePageStates;
 import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
@@ -134,13 +134,13 @@ final class Blame {
         // Some failures show only after earlier programs have run in the same boot. If the failing program itself runs
         // no changed code, then an earlier program has caused the damage.
         boolean blamesEarlier = !finding.earlier().isEmpty()
-                && changedCodeOfLastProgram.functionsThatRan().isEmpty();
+                && changedCodeOfLastProgram.whereChangedCodeRan().isEmpty();
         PatchReport.CodeThatRan ran = new PatchReport.CodeThatRan(
                 changedCodeOfEarlierPrograms,
                 changedCodeOfLastProgram,
                 /* suspect= */ blamesEarlier ? changedCodeOfEarlierPrograms : changedCodeOfLastProgram);
-        TestResult withHtml = new FailurePages(run).withHtmlReport(test, finding, cex);
-        StateTable pages = new FailurePages(run).table(finding);
+        TestResult withHtml = new FailurePageStates(run).withHtmlReport(test, finding, cex);
+        StateTable pages = new FailurePageStates(run).table(finding);
         // Make and test the reproducer now. By the time that bisection has found the patch, the VMs are shut down.
         Reproducers.Reproducer reproducer = file == null ? null : reruns.makeReproducer(cex, run);
         // Tells the bisection which patches have code that the failure runs.

@@ -38,7 +38,7 @@ record ChangeBlame(KernelPair pair) {
         Bisection bisection = new Bisection(session.series().patches(), hint);
         session.attribution()
                 .register(
-                        FailureReporter.baseFileName(change.counterexample()),
+                        FailureReporter.fileNameStem(change.counterexample()),
                         ChangeText.headline(change),
                         new Attribution.CulpritQuery(
                                 session, Symptom.ofChange(change), bisection, ChangeBlame::withCulprit));

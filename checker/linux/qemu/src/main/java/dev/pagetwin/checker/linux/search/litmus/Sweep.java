@@ -151,7 +151,7 @@ public final class Sweep implements Column {
                 listener.at("confirming differences", /* steps= */ 0, /* max= */ 0);
                 // The difference is noise if it lies only in values that vary between runs on the same kernel.
                 boolean isNoise = new UnsteadyFacts(testCase, runner, base.runner)
-                        .explainDifference(ownOutcomes, baseOutcomes, listener);
+                        .isOnlyNoise(ownOutcomes, baseOutcomes, listener);
                 if (isNoise) {
                     noisyCases.add(testCase);
                 }

@@ -55,7 +55,7 @@ final class UnsteadyFacts {
      * Whether the given outcomes of the two kernels differ only in unsteady facts. Also true if {@code stop} ends the
      * runs before that is decided.
      */
-    boolean explainDifference(List<RunOutcome> patched, List<RunOutcome> base, Stop stop) {
+    boolean isOnlyNoise(List<RunOutcome> patched, List<RunOutcome> base, Stop stop) {
         // The first run on each kernel is undisturbed.
         kernels.forEach(kernel -> recordOutcome(kernel, kernel.runner.run(program)));
         // Each disturbance may reveal more unsteady facts, so the kernels are compared again after each.
@@ -71,7 +71,7 @@ final class UnsteadyFacts {
     /** Runs the program once on each kernel, with a disturbance. */
     private void runDisturbed(Disturbance disturbance) {
         // An earlier program allocates and frees pages, so that our program gets other page frames.
-        List<Program> earlier = List.of(disturbance.earlier(program.setup()));
+        List<Program> earlier = List.of(disturbance.allocatingProgram(program.setup()));
         for (KernelOutcomes kernel : kernels) {
             recordOutcome(kernel, kernel.runner.run(earlier, disturbance.delay(program), /* profile= */ false));
         }

@@ -12,14 +12,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A test program with one race. A first thread makes a call. After {@link Arg#DELAY} instructions it is interrupted,
  * and a second thread makes one or more calls. The program consists of the first four components, in their order.
  *
- * @param path the settings, and the calls that lead up to the race. A snapshot of the VM is taken after them
+ * @param prefix the settings, and the calls that lead up to the race. A snapshot of the VM is taken after them
  * @param calls the interrupted call, with its {@link Arg#DELAY}, followed by the calls of the second thread
  * @param observation the calls that report the states of the pages after the race
  * @param readBack the calls that then swap the pages out and read them back
  * @param unchecked whether the specification leaves the race's results open. The race can then fail only by a crash,
  *     or by breaking a TLB rule or an invariant
  */
-public record Race(Program path, List<Call> calls, List<Call> observation, List<Call> readBack, boolean unchecked) {
+public record Race(Program prefix, List<Call> calls, List<Call> observation, List<Call> readBack, boolean unchecked) {
     /**
      * A dummy race of two sleeps, with which each path begins. The executor, which makes the calls inside the guest,
      * needs this: after a snapshot, it can run a race only if the program has had a race before.
@@ -73,7 +73,7 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
         List<Call> timed = new ArrayList<>(calls);
         timed.set(0, calls.get(0).with(Arg.DELAY, Math.max(0, delay)));
         timed.set(1, calls.get(1).with(Arg.RESUME, resume));
-        return new Race(path, timed, observation, readBack, unchecked);
+        return new Race(prefix, timed, observation, readBack, unchecked);
     }
 
     /**
@@ -82,21 +82,21 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
     public Race suspendedInFlush(int nth) {
         List<Call> timed = new ArrayList<>(calls);
         timed.set(1, calls.get(1).with(Arg.RESUME_FLUSH, nth));
-        return new Race(path, timed, observation, readBack, unchecked);
+        return new Race(prefix, timed, observation, readBack, unchecked);
     }
 
     public int cpus() {
-        return path.setup().get(Arg.CPUS);
+        return prefix.setup().get(Arg.CPUS);
     }
 
     /** The number of the interrupted call, counted from 1. */
     public int firstCallNumber() {
-        return path.calls().size() + 1;
+        return prefix.calls().size() + 1;
     }
 
     /** The path, the race and its observation. */
     public Program programWithoutReadBack() {
-        return new Program(path.setup().with(Arg.UNCHECKED, unchecked), path.calls())
+        return new Program(prefix.setup().with(Arg.UNCHECKED, unchecked), prefix.calls())
                 .followedBy(calls)
                 .followedBy(observation);
     }

@@ -27,7 +27,7 @@ final class BaseComparisons extends TransitionSource {
         return transition.hasNoInjectedFailure()
                 && transition.wasEffectChecked()
                 && transition.result() != Transition.Result.COMPARED
-                && Transition.allowComparingKernels(transition.from().moves());
+                && Transition.canCompareKernelsAfter(transition.from().moves());
     }
 
     @Override

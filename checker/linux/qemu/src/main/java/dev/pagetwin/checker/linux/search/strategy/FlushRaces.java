@@ -130,7 +130,7 @@ final class FlushRaces implements Source {
                 return false;
             }
             // The profile records what the tested call runs, and when, without a race.
-            Profile profile = worker.profile(race.path(), testedCall);
+            Profile profile = worker.profile(race.prefix(), testedCall);
             // The last attempt is the original call in the last state. It is raced even if it runs no changed code.
             boolean lastResort = state.equals(states.get(states.size() - 1))
                     && space.place(variant).equals(space.place(move));

@@ -65,12 +65,12 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         // earlier.
         int latency = worker.interruptLatency(race.cpus());
         // A profile is the timing of a call without a race. It is null if the call does not run to its end.
-        Profile firstProfile = worker.profile(race.path(), race.calls().get(0));
+        Profile firstProfile = worker.profile(race.prefix(), race.calls().get(0));
         int delay = firstProfile == null ? 0 : firstProfile.draw(dice) - latency;
         // The moment at which the second call is interrupted and the first call resumes; 0 means never.
         int resume = 0;
         if (race.cpus() == 1 && dice.oneIn(3)) {
-            Profile secondProfile = worker.profile(race.path(), race.calls().get(1));
+            Profile secondProfile = worker.profile(race.prefix(), race.calls().get(1));
             if (secondProfile != null && (secondProfile.runsPatch() || dice.oneIn(4))) {
                 resume = Math.max(1, secondProfile.draw(dice) - latency);
             }
@@ -85,7 +85,7 @@ record RaceRunner(Worker worker, State state, Dice dice) {
      */
     boolean run(Race race, @Nullable Profile firstProfile) {
         // race.path() is the part of the program that comes before the race.
-        Outcome outcome = worker.tested().run(race.path(), race.program());
+        Outcome outcome = worker.tested().run(race.prefix(), race.program());
         worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
         worker.count(Counter.SCHEDULES, 1);
         worker.count(CounterGroup.RACING, race.calls().get(1).type().text(), 1);

@@ -209,7 +209,7 @@ final class TransitionJudge {
         ComparablePages ourView = pageProperties(ours);
         ComparablePages baseView = pageProperties(theirs);
         List<String> differing = List.copyOf(ourView.differencesFrom(baseView));
-        if (differing.isEmpty() || !Transition.allowComparingKernels(List.of(transition.move()))) {
+        if (differing.isEmpty() || !Transition.canCompareKernelsAfter(List.of(transition.move()))) {
             return;
         }
         // This digest covers both kernels: the state on the kernel under test, and the pages that a process sees on the

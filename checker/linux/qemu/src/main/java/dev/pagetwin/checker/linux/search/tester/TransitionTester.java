@@ -104,7 +104,7 @@ public final class TransitionTester {
 
         // The base is the kernel without the patch. Injected failures and certain calls rule out a comparison with it.
         boolean kernelsAreComparable =
-                Transition.allowComparingKernels(state.moves()) && transition.hasNoInjectedFailure();
+                Transition.canCompareKernelsAfter(state.moves()) && transition.hasNoInjectedFailure();
         MeteredKernel base = kernelsAreComparable ? worker.base() : null;
         if (base != null && checks.comparesKernels() && call.outcome().failure() == null) {
             return judge.compareKernels(call, base);

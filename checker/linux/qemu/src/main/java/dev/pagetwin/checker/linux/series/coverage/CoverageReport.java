@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob> knobs) {
     public static final CoverageReport EMPTY = new CoverageReport(List.of(), List.of(), List.of());
 
-    /** Up to this many functions, {@link #functionsThatRan} lists line numbers as well as names. */
+    /** Up to this many functions, {@link #whereChangedCodeRan} lists line numbers as well as names. */
     private static final int MAX_FUNCTIONS_WITH_LINES = 3;
 
     /** Returns a copy with other hunks and with further gaps. Each gap keeps only the lines that the new hunks have. */
@@ -156,7 +156,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
      * Says where changed code ran, such as {@code mm/a.c:3-5 in f()}, or only {@code f(), g(), ...} if there are many
      * functions. Empty if none ran.
      */
-    public String functionsThatRan() {
+    public String whereChangedCodeRan() {
         Collection<List<ChangedLine>> linesByFunctionOrFile =
                 group(ChangedLine::ran, line -> line.fileLabel() + ":" + line.function());
         Collection<List<ChangedLine>> functions = linesByFunction(ChangedLine::ran);

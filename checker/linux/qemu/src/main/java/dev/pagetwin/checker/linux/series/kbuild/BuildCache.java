@@ -122,7 +122,7 @@ public final class BuildCache implements Closeable {
     public Path lease(Kind kind, String name) throws IOException {
         Path entry = directory(kind).resolve(name);
         if (!leases.containsKey(entry)) {
-            leases.put(entry, Leases.share(root, entry));
+            leases.put(entry, Leases.acquire(root, entry));
             // The directory's modification time records its last use, for trim().
             entry.toFile().setLastModified(System.currentTimeMillis());
         }

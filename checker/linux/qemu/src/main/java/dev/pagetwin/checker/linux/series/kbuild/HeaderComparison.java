@@ -215,7 +215,7 @@ final class HeaderComparison {
         Set<Long> fingerprints = newFingerprints(commonChange, oldCode, newCode);
         // Each changed header must be read by some sample, even if it has no new fingerprint: a change of indentation
         // alone can give a warning. Below, addAll() returns true if this file has something that no sample has yet.
-        boolean readsUncheckedHeader = checkedHeaders.addAll(after.filesAmong(headers));
+        boolean readsUncheckedHeader = checkedHeaders.addAll(after.changedHeadersRead(headers));
         boolean hasUncheckedDeclaration = checkedFingerprints.addAll(fingerprints);
         if (hasUncheckedDeclaration || readsUncheckedHeader) {
             sampleCommands.add(command.diagnosticsCommand());

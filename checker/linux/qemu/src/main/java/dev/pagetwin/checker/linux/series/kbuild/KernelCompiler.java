@@ -96,7 +96,7 @@ final class KernelCompiler {
         }
         // Remove the files of the first kind. The rest must be of the second kind.
         Set<String> mustBeUnused = new TreeSet<>(edited);
-        mustBeUnused.removeIf(path -> KernelJobs.isNeverRunOnHost(path) && hasObject(path));
+        mustBeUnused.removeIf(path -> KernelJobs.isOnlyKernelCode(path) && hasObject(path));
         if (mustBeUnused.isEmpty()) {
             return true;
         }

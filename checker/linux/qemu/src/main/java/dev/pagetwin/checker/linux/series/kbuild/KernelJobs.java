@@ -71,7 +71,7 @@ record KernelJobs(
     }
 
     /** Whether a file is known not to be host code: it is only compiled into the kernel. */
-    static boolean isNeverRunOnHost(String path) {
+    static boolean isOnlyKernelCode(String path) {
         return NEVER_RUN_ON_HOST.matcher(path).matches();
     }
 
@@ -96,7 +96,7 @@ record KernelJobs(
     List<String> digestsOfHostCode(Overlay version) throws IOException {
         List<String> digests = new ArrayList<>();
         for (String path : changedFiles(version)) {
-            if (!isNeverRunOnHost(path)) {
+            if (!isOnlyKernelCode(path)) {
                 digests.add(
                         Digest.of(path, VersionFiles.read(tree, version, path).toString()));
             }

@@ -34,7 +34,7 @@ final class Leases {
     private Leases() {}
 
     /** Marks an entry as in use, until the result is released. If the entry is being evicted, waits for that to end. */
-    static FileLock share(Path root, Path entry) throws IOException {
+    static FileLock acquire(Path root, Path entry) throws IOException {
         while (true) {
             long randomByte = ThreadLocalRandom.current().nextLong(BYTES_PER_ENTRY);
             FileLock lock = tryLock(root, entry, randomByte, /* bytes= */ 1);

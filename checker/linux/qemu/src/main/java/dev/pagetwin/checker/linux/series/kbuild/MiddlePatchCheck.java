@@ -181,7 +181,7 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
         for (String path : changedLater) {
             // Nothing else depends on a C file that no file includes, and that is not part of a tool that the build
             // runs.
-            boolean affectsOnlyItself = KernelJobs.isNeverRunOnHost(path) && !includerByFile.containsKey(path);
+            boolean affectsOnlyItself = KernelJobs.isOnlyKernelCode(path) && !includerByFile.containsKey(path);
             if (!affectsOnlyItself || sources.contains(path)) {
                 return false;
             }

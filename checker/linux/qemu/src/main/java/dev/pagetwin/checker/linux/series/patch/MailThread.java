@@ -112,7 +112,7 @@ final class MailThread {
         // repliesFrom() is the distance in the thread: 1 for the mail that the patch replies to, 2 for its parent.
         Optional<PatchMail> nearest = chosen.values().stream()
                 .filter(mail -> supersedes(patch, mail) && patch.hasAncestor(mail))
-                .min(Comparator.comparingInt(patch::repliesFrom));
+                .min(Comparator.comparingInt(patch::distanceFrom));
         return nearest.flatMap(ancestor -> slotOf(ancestor::equals));
     }
 

@@ -178,7 +178,7 @@ record PatchMail(
     }
 
     /** Returns 1 if this mail replies to the ancestor, 2 if it replies to a reply to the ancestor, and so on. */
-    int repliesFrom(PatchMail ancestor) {
+    int distanceFrom(PatchMail ancestor) {
         return references.size() - references.lastIndexOf(ancestor.id);
     }
 }

@@ -90,8 +90,8 @@ public final class TranslationUnit {
     }
 
     /** Returns the changed headers that this unit or its prefix reads. */
-    public Set<String> filesAmong(ChangedHeaders headers) {
-        Set<String> read = prefix == null ? new HashSet<>() : prefix.filesAmong(headers);
+    public Set<String> changedHeadersRead(ChangedHeaders headers) {
+        Set<String> read = prefix == null ? new HashSet<>() : prefix.changedHeadersRead(headers);
         files.stream().filter(headers::contains).forEach(read::add);
         return read;
     }

@@ -142,7 +142,7 @@ final class Reruns {
         MeteredKernel.Observed seen = run(comparer.patched(), disturbance);
         Outcome outcome = seen.outcome();
         if (outcome.failure() != null) {
-            List<Program> earlier = List.of(disturbance.earlier(program.setup()));
+            List<Program> earlier = List.of(disturbance.allocatingProgram(program.setup()));
             JobResult.Failed failed =
                     new JobResult.Failed(earlier, outcome.program(), outcome.failures(), /* theirs= */ null);
             comparer.failures().add(failed);
@@ -156,7 +156,7 @@ final class Reruns {
         // The program up to, but without, the transition's call.
         Program beforeCall = ProgramSlice.through(delayed, callNumber() - 1);
         // The disturbance's allocations are a separate program, which runs first.
-        Program allocations = disturbance.earlier(program.setup());
+        Program allocations = disturbance.allocatingProgram(program.setup());
         return new MeteredKernel(runner, /* listener= */ unused -> {}).observe(allocations, beforeCall, delayed);
     }
 }

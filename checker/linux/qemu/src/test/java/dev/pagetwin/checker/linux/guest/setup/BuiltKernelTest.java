@@ -115,7 +115,7 @@ class BuiltKernelTest {
         assertWhole(at(modules));
         assertWhole(at(deb("all", "image", "README", new byte[1])));
 
-        String config = KernelConfig.enough().replace("CONFIG_SWAP=y", "");
+        String config = KernelConfig.defaultFragment().replace("CONFIG_SWAP=y", "");
         deb("all", "base", "config", config.getBytes(StandardCharsets.US_ASCII));
         assertThatThrownBy(() -> at(binary)).hasMessageEndingWith("required: no CONFIG_SWAP");
     }
@@ -155,7 +155,7 @@ class BuiltKernelTest {
 
     @Test
     void aBuiltTreeIsTakenWithItsModules() throws IOException {
-        Path tree = tree(KernelConfig.enough());
+        Path tree = tree(KernelConfig.defaultFragment());
         Files.writeString(tree.resolve("Module.symvers"), "");
         Files.writeString(tree.resolve("modules.order"), "drivers/block/zram/zram.o\nnet/more.o\n");
         Path module = tree.resolve("drivers/block/zram/zram.ko");
@@ -169,12 +169,12 @@ class BuiltKernelTest {
 
     @Test
     void reportsMissingConfigOptions() throws IOException {
-        Path tree = tree(KernelConfig.enough().replace("CONFIG_KSM=y", "# CONFIG_KSM is not set"));
+        Path tree = tree(KernelConfig.defaultFragment().replace("CONFIG_KSM=y", "# CONFIG_KSM is not set"));
         assertThat(at(tree).image()).exists();
         assertThat(KernelConfig.missing(Files.readString(tree.resolve(".config"))))
                 .map(KernelConfig.MissingOptions::line)
                 .containsExactly("SKIP KSM: no CONFIG_KSM");
-        tree(KernelConfig.enough().replace("CONFIG_SWAP=y", ""));
+        tree(KernelConfig.defaultFragment().replace("CONFIG_SWAP=y", ""));
         refusedAs(tree, tree.resolve("arch/arm64/boot/Image") + ": required: no CONFIG_SWAP");
     }
 

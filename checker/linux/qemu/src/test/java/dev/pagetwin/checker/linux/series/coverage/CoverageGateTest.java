@@ -514,7 +514,7 @@ class CoverageGateTest {
                         + ("*p = " + i + (i < 100 ? "; // hot\n" : ";\n")).repeat(97) + "}\n")
                 .collect(Collectors.joining()));
         CoverageReport report = measure(kernel);
-        assertThat(report.functionsThatRan()).startsWith("f0(), f1(), ").endsWith(", f99()");
+        assertThat(report.whereChangedCodeRan()).startsWith("f0(), f1(), ").endsWith(", f99()");
         assertThat(judge(GATE, report).message()).isEqualTo("10 changed functions never ran");
         assertThat(judge(GATE, report).detail()).hasLineCount(13).contains("check --run FILE");
     }

@@ -42,7 +42,7 @@ class DeletedLinesTest {
         assertThat(report.gaps())
                 .extracting(Gap::text)
                 .containsExactly("deleted a.c:6 in entry(); the last condition that ran is a.c:5: if (a)");
-        assertThat(report.functionsThatRan())
+        assertThat(report.whereChangedCodeRan())
                 .isEqualTo("a.c:5 in entry(), ".repeat(added) + "deleted a.c:5 in entry()");
         assertThat(report.lcov()).contains("DA:" + (4 + added) + ",0");
         assertThat(deleted.instructionsNotRun(base.ran("hot"))).isEqualTo(base.ran("rare"));

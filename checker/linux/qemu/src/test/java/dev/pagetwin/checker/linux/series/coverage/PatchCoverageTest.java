@@ -233,7 +233,7 @@ class PatchCoverageTest {
         assertThat(report.lcov()).isEqualTo("SF:b.S\nDA:3,1\nDA:6,0\nend_of_record\n");
         assertThat(Json.of(report.json()).getAsJsonObject().get("linesRan").getAsInt())
                 .isEqualTo(1);
-        assertThat(coverage.measure(coverage.changedInstructions()).functionsThatRan())
+        assertThat(coverage.measure(coverage.changedInstructions()).whereChangedCodeRan())
                 .isEqualTo("b.S:3,6");
     }
 }

@@ -156,7 +156,7 @@ public final class SlowPaths implements Source {
         // SLOW_PROGRAMS counts the programs that did not end early, so the rest are the abandoned ones.
         abandonedPrograms += finished.programs().size() - result.statistics().get(Counter.SLOW_PROGRAMS);
         Code changedCodeRun = Code.of(result.coverage()).within(changed);
-        boolean ranNewChangedCode = changedCodeRun.countRunsNotCoveredBy(coverageBeforeLastJob) > 0;
+        boolean ranNewChangedCode = changedCodeRun.countStretchesNotCoveredBy(coverageBeforeLastJob) > 0;
         if (ranNewChangedCode) {
             testedInFull.add(finished.path());
         }

@@ -29,7 +29,7 @@ import java.util.Objects;
  *   <li>if the user wants HTML, a report with the whole table.
  * </ul>
  */
-public record FailurePages(KernelRun run) {
+public record FailurePageStates(KernelRun run) {
     /**
      * Adds the page states to the result of a bug, without changing whether it passes. The result is left as it is for
      * a known bug, and for a possible security bug, whose details must stay private.

@@ -16,7 +16,7 @@ import java.util.Set;
  * are declared but never defined would normally come from the linker, but there is nothing to link. So this class finds
  * them by comparing the declarations with the definitions.
  */
-final class UnlinkedNameSearch {
+final class MissingNameSearch {
     private final Clang clang;
     private final Path directory;
     private final UserSources sources;
@@ -24,7 +24,7 @@ final class UnlinkedNameSearch {
     private final Set<String> declaredNames = new HashSet<>();
     private final MissingNames missing;
 
-    UnlinkedNameSearch(Clang clang, Shim shim, Path directory, UserSources sources) throws IOException {
+    MissingNameSearch(Clang clang, Shim shim, Path directory, UserSources sources) throws IOException {
         this.clang = clang;
         this.directory = directory;
         this.sources = sources;

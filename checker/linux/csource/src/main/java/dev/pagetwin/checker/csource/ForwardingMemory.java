@@ -16,7 +16,7 @@ import run.endive.wasm.types.MemoryLimits;
  * these words are the model's PTEs. For the C code that saves MTE tags, they are the {@code struct page} array instead.
  */
 @SuppressWarnings("removal") // the interface still requires its deprecated methods
-final class TableMemory implements Memory {
+final class ForwardingMemory implements Memory {
     /** The address at which the forwarded range starts. pagetwin's own C files must use the same address. */
     static final int FORWARDED_BASE = 0x60000000;
 
@@ -25,7 +25,7 @@ final class TableMemory implements Memory {
 
     /** The backing store of the forwarded range. */
     interface ForwardedWords {
-        /** Reads a 64-bit word. Index 0 is the word at {@link TableMemory#FORWARDED_BASE}. */
+        /** Reads a 64-bit word. Index 0 is the word at {@link ForwardingMemory#FORWARDED_BASE}. */
         long read(int index);
 
         /** Writes a 64-bit word. */
@@ -35,7 +35,7 @@ final class TableMemory implements Memory {
     private final ByteArrayMemory ram;
     private final ForwardedWords forwardedWords;
 
-    TableMemory(MemoryLimits limits, ForwardedWords forwardedWords) {
+    ForwardingMemory(MemoryLimits limits, ForwardedWords forwardedWords) {
         this.ram = new ByteArrayMemory(limits);
         this.forwardedWords = forwardedWords;
     }
