@@ -5,18 +5,19 @@ import java.util.List;
 import org.apiguardian.api.API;
 
 /**
- * The dimensions of a modelled kernel. Counts are at least 1 unless noted.
+ * The size of the modelled machine: how many it has of each kind of thing. Counts are at least 1 unless noted.
  *
  * @param mms address spaces
  * @param vas virtual pages per address space
  * @param frames page frames
  * @param slots swap slots
- * @param granules tag granules per page
- * @param offsets pages of the shmem file; 0 for no file
+ * @param granules granules per page. A granule is the piece of a page that has one memory tag
+ * @param offsets pages of the model's one shmem file; 0 for no file
  * @param order maximum folio order, at least 0
  * @param devices swap devices; the slots are divided evenly among them, in order
- * @param cont {@code CONT_PTES}, a power of two; 1 disables contpte
- * @param regions tag storage regions that may be reused for data; empty if every frame has dedicated tag storage
+ * @param cont {@code CONT_PTES}, the number of PTEs in a contpte block. A power of two; 1 disables contpte
+ * @param regions for dynamic tag storage, the ranges of frames whose tag memory the kernel may lend out for data. Empty
+ *     if every frame has dedicated memory for its tags
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public record Geometry(
@@ -38,21 +39,22 @@ public record Geometry(
      *     not fit, the devices are too many or do not divide the slots, or {@code cont} is not a power of two
      */
     public Geometry {
-        check("mms", mms);
-        check("vas", vas);
-        check("frames", frames);
-        check("slots", slots);
-        check("granules", granules);
+        requirePositive("mms", mms);
+        requirePositive("vas", vas);
+        requirePositive("frames", frames);
+        requirePositive("slots", slots);
+        requirePositive("granules", granules);
         if (offsets != 0) {
-            check("offsets", offsets);
+            requirePositive("offsets", offsets);
         }
         // Above 30, the number of pages in a folio would overflow an int.
-        if (order < 0 || order > 30 || 1 << order > frames) {
+        if (order < 0 || order > 30 || (1 << order) > frames) {
             throw new IllegalArgumentException("order=" + order + " is below 0, or larger than all frames");
         }
-        check("devices", devices);
-        // Each device must get the same number of slots, and that must be a multiple of the largest folio's size.
-        if (devices > 1 && (devices > MAX_DEVICES || slots % (devices << order) != 0)) {
+        requirePositive("devices", devices);
+        // With several devices, each must get the same number of slots, and that must be a multiple of the folio size.
+        int pagesOfLargestFolio = 1 << order;
+        if (devices > 1 && (devices > MAX_DEVICES || slots % (devices * pagesOfLargestFolio) != 0)) {
             throw new IllegalArgumentException("devices=" + devices + " are too many, or do not divide slots=" + slots
                     + " evenly, each with room for whole folios of order=" + order);
         }
@@ -78,14 +80,17 @@ public record Geometry(
         this(mms, vas, frames, slots, granules, /* offsets= */ 0, /* order= */ 0);
     }
 
-    /** Whether the 2^order indices from {@code first} are naturally aligned and below {@code count}. */
+    /**
+     * Whether a range of 2^order pages or slots starts at a multiple of its size, and fits among the {@code count} that
+     * exist. For example, with order 2 and count 10, {@code first} may be 0 or 4.
+     */
     public static boolean aligned(int first, int order, int count) {
         int size = 1 << order;
         boolean isMultipleOfSize = (first & (size - 1)) == 0;
         return isMultipleOfSize && first + size <= count;
     }
 
-    private static void check(String name, int count) {
+    private static void requirePositive(String name, int count) {
         if (count < 1) {
             throw new IllegalArgumentException(name + "=" + count + " is not at least 1");
         }
@@ -96,7 +101,7 @@ public record Geometry(
         return devices == 1 ? slots : slots / devices;
     }
 
-    /** The slot's swap device ({@code swp_type}). A lower number means a higher priority. */
+    /** The number of the slot's swap device ({@code swp_type}). Devices with lower numbers have higher priority. */
     public int swapDeviceOf(@SlotNo int slot) {
         return devices == 1 ? 0 : slot / slotsPerDevice();
     }
@@ -112,8 +117,8 @@ public record Geometry(
     }
 
     /** The slot at an offset on a swap device. */
-    public @SlotNo int slot(int device, int place) {
-        return Ids.slot(device * slotsPerDevice() + place);
+    public @SlotNo int slot(int device, int offset) {
+        return Ids.slot(device * slotsPerDevice() + offset);
     }
 
     /** Bytes that hold the tags of one page, at 4 bits per granule. */

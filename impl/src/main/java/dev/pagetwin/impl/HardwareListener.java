@@ -5,11 +5,14 @@ import dev.pagetwin.spec.id.VpnNo;
 
 /**
  * Observes what happens to frames, page tables, TLBs and caches within a step, in the order that other CPUs could see
- * it. The checker's monitors implement this interface, to find bugs that the state after the step does not show, such
- * as a missing TLB flush.
+ * it. The checker implements this interface to find bugs that the state after the step does not show, such as a missing
+ * TLB flush.
+ *
+ * <p>Several events concern <em>dynamic tag storage</em>. There the kernel lends the memory for tags to data pages, and
+ * reserves it for tags again in <em>blocks</em>. A block is identified by its first PFN.
  */
 public interface HardwareListener {
-    /** The frame was allocated; its tag memory is stale. */
+    /** The frame was allocated. It still has whatever tags its last user left. */
     void allocated(@PfnNo int pfn);
 
     /** All tags of the page were written. */
@@ -18,38 +21,45 @@ public interface HardwareListener {
     /** {@code PG_mte_tagged} was set. */
     void flagSet(@PfnNo int pfn);
 
+    // ---- dynamic tag storage
+
     /** Tags of the page were written though no tag storage is reserved for it. */
     default void tagsWrittenWithoutStorage(@PfnNo int pfn) {}
 
     /** Some or all tags of a page with reserved tag storage were written, through the cache. */
     default void tagsWrittenInStorage(@PfnNo int pfn) {}
 
-    /** Data was written to the frame, through the cache. Reported only with dynamic tag storage. */
+    /** Data was written to the frame, through the cache. */
     default void dataWritten(@PfnNo int frame) {}
 
-    /** The data cache lines of a tag storage block, identified by its first PFN, were cleaned and invalidated. */
+    /** The data cache lines of a block were cleaned and invalidated. */
     default void dataCleaned(@PfnNo int block) {}
 
     /** The tag cache lines of the page were cleaned and invalidated. */
     default void tagsCleaned(@PfnNo int pfn) {}
 
-    /** Tags may now be written to a tag storage block. */
+    /** A block was reserved, so tags may now be written to it. */
     default void blockReserved(@PfnNo int block) {}
 
-    /** A tag storage block went back to the page allocator. */
+    /** A block went back to the page allocator. */
     default void blockReleased(@PfnNo int block) {}
 
+    // ---- sleeping, page tables and TLBs
+
     /**
-     * {@code might_sleep}.
+     * The kernel has called {@code might_sleep}.
      *
      * @param atomic whether the caller is in atomic context
      */
     default void mightSleep(boolean atomic) {}
 
-    /** A PTE was written. */
+    /** A PTE of address space {@code mm} was written: {@code was} is the old value, and {@code now} the new. */
     default void pteWritten(int mm, @VpnNo int va, long was, long now) {}
 
-    /** The PMD of the pages from {@code va} was written. Its values are encoded as the PTE of the first page. */
+    /**
+     * The PMD that maps the pages from {@code va} on was written. The old and the new value are each given as the PTE
+     * that would map the first of those pages.
+     */
     default void pmdWritten(int mm, @VpnNo int va, long was, long now) {}
 
     /**
@@ -62,17 +72,26 @@ public interface HardwareListener {
     /** Like {@link #flushed}, but only in the TLBs of this CPU and of devices. */
     default void flushedLocally(int mm, @VpnNo int first, @VpnNo int last) {}
 
+    // ---- accesses of another CPU that race with the step
+
     /**
-     * Hardware has marked a PTE young, and dirty if {@code dirty}, for an access of another CPU. {@code now} is the new
-     * value.
+     * Another CPU has accessed a page, and hardware has marked its PTE young.
+     *
+     * @param dirty whether the access was a store, so that the PTE was marked dirty too
+     * @param now the new value of the PTE
      */
     default void marked(int mm, @VpnNo int va, boolean dirty, long now) {}
 
-    /** A PTE had this value at some time while a lockless reader was reading its contpte block. */
+    /**
+     * Another CPU is reading a contpte block without a lock, as fast GUP does, and a PTE of that block holds this value
+     * meanwhile. A listener can collect these values to check the result that {@link #readLockless} reports.
+     */
     default void held(@VpnNo int va, long pte) {}
 
-    /** A lockless reader returned this PTE. */
+    /** The other CPU has finished its read without a lock, and got this PTE as the result. */
     default void readLockless(@VpnNo int va, long pte) {}
+
+    // ---- snapshots
 
     /** Adds the hardware state that outlasts a step, such as dirty cache lines, to a snapshot of the kernel. */
     default void save(Snapshot.Writer out) {}

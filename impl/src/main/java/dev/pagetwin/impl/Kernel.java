@@ -17,17 +17,24 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A model of the kernel's memory management. A call such as {@code kernel.reclaim.unmap(...)} executes one atomic step;
- * see {@link KernelPaths}, which has a field for each <em>code path</em>, such as {@code reclaim}. A test may replace
- * code paths. The standard ones are the <em>reference</em> paths. The inherited field {@code core} holds all state.
+ * The implementation's model of the kernel's memory management. A call such as {@code kernel.reclaim.unmap(...)}
+ * executes one atomic step. Fields such as {@code reclaim} are inherited from {@link KernelPaths}, and each holds the
+ * steps of one <em>code path</em>. A test may replace the standard code paths, which are called the <em>reference</em>
+ * paths. The inherited field {@code core} holds all state.
  *
- * <p>The {@link Geometry} gives the size of the machine, and the {@link Tuning} its kernel options. The <em>design</em>
- * is the implementation of the architecture's hooks, which manage memory tags. A page has one tag for each
- * <em>granule</em>.
+ * <p>This class adds booting, inspection, consistency checks and snapshots. The {@link Geometry} gives the size of the
+ * machine, and the {@link Tuning} its kernel options. The <em>design</em> is the architecture's code for memory tags,
+ * which the kernel calls through {@link ArchHooks}. The kernel boots with one empty address space, number 0, and with
+ * swap enabled. Not thread-safe.
  *
- * <p>An index outside the {@link Geometry} throws {@link IndexOutOfBoundsException}; a range past the end of an address
- * space is rejected. Any page of a folio identifies the folio. Addresses and lengths are in pages; data values and tags
- * are 0 to 15. The kernel boots with one empty address space, number 0, and with swap enabled. Not thread-safe.
+ * <p>These rules hold for the arguments of all steps:
+ *
+ * <ul>
+ *   <li>Addresses and lengths are in pages. Data values and tags are 0 to 15.
+ *   <li>Any page of a folio identifies the folio.
+ *   <li>An index outside the geometry throws {@link IndexOutOfBoundsException}. But if only the end of a range lies
+ *       outside the address space, the step is rejected and throws nothing.
+ * </ul>
  */
 public final class Kernel extends KernelPaths {
     /** Pass this instead of a PFN or a slot to a step that allocates one, to make the allocation fail. */
@@ -40,7 +47,7 @@ public final class Kernel extends KernelPaths {
     private final RepCheck repCheck;
     private final Snapshot.Writer writer = new Snapshot.Writer();
 
-    /** Whether no code path is replaced, so that {@link Bulk} may use its fast paths. */
+    /** Whether no code path is replaced. Only then may {@link #bulk()} use its optimised loops instead of the steps. */
     private final boolean referencePaths;
 
     private @MonotonicNonNull Bulk bulk;
@@ -63,9 +70,11 @@ public final class Kernel extends KernelPaths {
     }
 
     /**
-     * Gives every granule of memory this tag, as firmware or an earlier kernel may have. Call it before the first step.
+     * Fills the tags of all memory with this value, like the stale tags that firmware or an earlier kernel may leave.
+     * Call it before the first step.
      */
     public void leaveStaleTags(int tag) {
+        // A page has one 4-bit tag for each granule. Pack the tags of one page, and then write them to every frame.
         byte[] packed = new byte[core.geometry.tagBytes()];
         for (int granule = 0; granule < core.geometry.granules(); granule++) {
             NibbleTags.set(packed, /* base= */ 0, granule, tag);
@@ -77,7 +86,7 @@ public final class Kernel extends KernelPaths {
 
     // ---- bulk operations
 
-    /** Operations that run a system call to completion. Always the same instance. */
+    /** Operations that run a whole system call at once, instead of step by step. Always the same instance. */
     public Bulk bulk() {
         if (bulk == null) {
             bulk = new Bulk(this, core, referencePaths);
@@ -86,11 +95,12 @@ public final class Kernel extends KernelPaths {
     }
 
     /**
-     * Prepares an access of another CPU to a page, to race with a step. The access happens just before one of the
-     * step's reads or writes of a PTE.
+     * Prepares another CPU's access to a page, which is to race with a step. The access happens just before one of the
+     * step's reads or writes of a PTE. For example, with {@code beforeWrite} true and {@code number} 2, it happens
+     * before the step's second write.
      *
-     * @param beforeWrite whether the step's writes are counted, or its reads
-     * @param number the read or write before which the access happens, counted from 1
+     * @param beforeWrite true if the access happens before a write, false if before a read
+     * @param number which of the writes or reads, counted from 1
      */
     public OtherCpu otherCpu(RacingAccess access, int mm, int va, boolean beforeWrite, int number) {
         return new OtherCpu(core.mms.tables(), access, mm, Ids.vpn(va), beforeWrite, number);
@@ -153,11 +163,12 @@ public final class Kernel extends KernelPaths {
      * <ul>
      *   <li>{@code _refcount} matches the references, and {@code _mapcount} matches the page tables.
      *   <li>Swap counts match the swap entries.
-     *   <li>{@code SWAP_HAS_CACHE} matches the swap cache, the swap cache bypass and the swap slot cache.
+     *   <li>{@code SWAP_HAS_CACHE} is set just for the slots that are in the swap cache, in the swap slot cache, or in
+     *       a swap-in that bypasses the swap cache.
      *   <li>The back pointers of caches and migrations are right.
      *   <li>Free frames and slots are cleared.
      *   <li>PTEs are well formed, and migration entries refer to locked pages.
-     *   <li>Calls in progress have valid arguments.
+     *   <li>System calls and faults in progress have valid arguments.
      * </ul>
      *
      * <p>State that is stored only once has nothing to be compared with, and is not checked: data, tags, saved tags,
@@ -199,7 +210,7 @@ public final class Kernel extends KernelPaths {
     }
 
     /**
-     * Like {@link #snapshot()}, but saves a copy by returning {@code earlier} itself if the state equals it.
+     * Like {@link #snapshot()}, but returns {@code earlier} itself if the state equals it, which avoids a new copy.
      *
      * @throws UnsupportedOperationException if the kernel is too large for a snapshot, or the design cannot save its
      *     state
@@ -222,7 +233,7 @@ public final class Kernel extends KernelPaths {
 
     /** Writes the whole state to {@link #writer}. */
     private void save() {
-        // A design that cannot save its state throws its own exception below.
+        // This test is only for the size. If the design cannot save its state, designState.save() throws instead.
         if (core.designState.canSave() && !canSnapshot()) {
             throw new UnsupportedOperationException("the kernel is too large for a snapshot");
         }
@@ -253,8 +264,9 @@ public final class Kernel extends KernelPaths {
     }
 
     /**
-     * Reclaims the blocks of tag storage that hold no tags, as memory pressure would. Passes {@code report} a
-     * description of each such block that could not be reclaimed.
+     * Takes back for data all tag storage that holds no tags, as memory pressure would. Tag storage is the memory for
+     * MTE tags, which is reserved in blocks. If the design keeps a block although it is unused, {@code report} gets a
+     * description of that block.
      */
     public void reclaimTagStorage(Consumer<String> report) {
         core.storage.reclaimIdleBlocks(report);

@@ -15,27 +15,29 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A kernel patch series with the questions that its reviewers asked, for {@link ReviewAnswerer} to check on the model.
- * A {@link Design} is the model of one version of the series. The constants of this class are the available reviews.
+ * A kernel patch series and the questions that its reviewers asked. {@link ReviewAnswerer} answers the questions by
+ * searching the states of the model. The constants of this class are the available reviews.
  *
- * <p>Each question names the property at risk and a preset, the small machine configuration to search. It is written in
- * one of four ways:
+ * <p>A {@link Design} is the model of one version of the series. A <em>preset</em>, such as {@code "tiny-pair"}, is a
+ * small machine to search. A <em>property</em>, such as {@code "NoLostTags"}, is a check that must hold in every state.
+ * Each question is written in one of four ways:
  *
  * <ul>
- *   <li>{@code uncovering}: the question uncovers a bug that is registered in {@link SeededBugs}, which gives the
- *       property and the preset.
- *   <li>{@link Withheld}: the question uncovers a bug whose steps are not in this repository, so a search must find
- *       them.
- *   <li>{@code passingAsPosted}: the question is expected to pass on the series as posted.
- *   <li>{@code passingOnceFixed}: the question is expected to pass once the known bugs of the series are fixed.
+ *   <li>{@code passingAsPosted(question, property, preset)}: the series should pass as it was posted.
+ *   <li>{@code passingOnceFixed(question, property, preset)}: the series should pass once its known bugs are fixed.
+ *   <li>{@code uncovering(question, bugId)}: the question uncovers a bug. {@link SeededBugs}, the list of known bugs,
+ *       gives the property and the preset.
+ *   <li>{@code new Withheld(question, bugId)}: the question uncovers a bug that a released kernel has too. We do not
+ *       publish the steps that show it, so a search must find them.
  * </ul>
  *
  * @param name the name on the command line
- * @param postedSeries the design as posted
- * @param fixedSeries the design with its known bugs fixed; used for the remaining questions, since a search stops at a
- *     bug
- * @param proposals alternatives proposed in review, checked question by question
- * @param alternatives designs expected to pass everything
+ * @param postedSeries the series as it was posted
+ * @param fixedSeries the series with its known bugs fixed. The {@code passingOnceFixed} questions are checked on it,
+ *     because a search of the posted series would stop at a known bug
+ * @param proposals the fixes that were proposed during the review. Every question is asked again for each of them
+ * @param alternatives designs that should have no bug. They are searched for any failure, once in each preset.
+ *     {@code Designs.reference()} is pagetwin's own implementation
  * @param concerns the questions
  */
 public record Review(
@@ -50,8 +52,8 @@ public record Review(
             "adi",
             AdiDesign.POSTED,
             AdiDesign.REPAIRED,
-            List.of(AdiDesign.CHECK_FIRST),
-            List.of(AdiDesign.REPAIRED, Designs.reference()),
+            /* proposals= */ List.of(AdiDesign.CHECK_FIRST),
+            /* alternatives= */ List.of(AdiDesign.REPAIRED, Designs.reference()),
             List.of(
                     new Withheld("Saving tags fails: is the swap count restored?", "adi-swap-count")
                             .expectedToBreak(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "SwapCountMatchesEntries"),
@@ -77,8 +79,8 @@ public record Review(
 
     /**
      * The arm64 MTE swap series of 2020. Later kernels free the swap slot before they set the PTE, which breaks this
-     * series. One question is about that change. The other questions avoid it: where the order matters, they use
-     * presets of Linux 5.10.
+     * series. The second question is about that change. Other questions that depend on the order use a preset that ends
+     * in {@code @linux-5.10}, where the PTE is still set first.
      */
     private static final Review MTE_2020 = new Review(
             "mte-2020",
@@ -183,14 +185,22 @@ public record Review(
      * see counterexamples/README.md.
      */
     private record Withheld(String question, String id) {
-        /** Completes the question: a search of this design and preset is expected to break this property. */
+        /**
+         * Completes the question: a search of this design and preset is expected to break this property.
+         *
+         * @param compare {@code STATE} to compare the whole state with the specification's, or {@code RESULTS} to
+         *     compare only the results of steps
+         * @param property the check that must fail, or {@link SeededBug#AGREEMENT} if any failure counts
+         */
         Concern expectedToBreak(Design design, String preset, Compare compare, String property) {
-            return new Concern(question, new SeededBug(id, design.name(), preset, compare, property, question, design));
+            SeededBug bug = new SeededBug(
+                    id, /* category= */ design.name(), preset, compare, property, /* origin= */ question, design);
+            return new Concern(question, bug);
         }
     }
 
-    private static Concern uncovering(String question, String bug) {
-        return new Concern(question, requireSeededBug(bug));
+    private static Concern uncovering(String question, String bugId) {
+        return new Concern(question, requireSeededBug(bugId));
     }
 
     static SeededBug requireSeededBug(String id) {
@@ -209,7 +219,7 @@ public record Review(
                 .orElse(null);
     }
 
-    /** This review without the designs expected to pass, which take most of the time. */
+    /** This review without its {@link #alternatives}, whose searches take most of the time. */
     public Review withoutAlternatives() {
         return new Review(name, postedSeries, fixedSeries, proposals, /* alternatives= */ List.of(), concerns);
     }

@@ -29,21 +29,19 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Answers the questions that reviewers asked about a kernel patch series, by checking its model. A {@link Review} lists
- * the questions ({@link Concern}s), and a {@link Design} is the model of one version of the series. A question is
- * answered in one of three ways:
+ * Answers the questions that reviewers asked about a kernel patch series, by checking a model of the series against the
+ * specification. A {@link Review} lists the questions, each as a {@link Concern}. A {@link Design} is the model of one
+ * version of the series. Each question names a <em>preset</em>, a small machine on which to check it.
+ *
+ * <p>A question is answered in one of three ways:
  *
  * <ol>
- *   <li>If it is known to uncover a bug, the counterexample that is committed in this repository is replayed.
- *   <li>If there is no such counterexample, or it does not show the bug on this design, the model is searched for that
- *       bug alone.
- *   <li>If no bug is known, the question's preset (a small machine configuration) is searched exhaustively for any
- *       failure.
+ *   <li>If the question uncovers a known bug (a {@link SeededBug}), the bug's counterexample file in this repository is
+ *       replayed.
+ *   <li>If that file does not exist, or does not show the bug on this design, the preset is searched for that bug
+ *       alone.
+ *   <li>If no bug is known, the preset is searched exhaustively for any failure.
  * </ol>
- *
- * <p>A {@link SeededBug} describes a known bug: the design that has it, the preset in which it shows, and how to
- * recognise it. A <em>counterexample</em> is a sequence of steps that ends in a <em>divergence</em>, a failed check of
- * the design against the specification.
  */
 public final class ReviewAnswerer {
     private static final long SEED = 1;
@@ -53,13 +51,14 @@ public final class ReviewAnswerer {
 
     private final Function<ExplorationSettings, ExplorationResult> explorer;
     private final Stop stop;
+    /** The cache of {@link #searchForAnyFailure}. */
     private final Map<DesignInPreset, Answer> answersByDesignAndPreset = new HashMap<>();
 
     private record DesignInPreset(Design design, String preset) {}
 
     /**
      * @param explorer runs an exhaustive search
-     * @param stop cancels random searches; the remaining answers are inconclusive
+     * @param stop interrupts the review. The questions that are still open then get incomplete answers
      */
     public ReviewAnswerer(Function<ExplorationSettings, ExplorationResult> explorer, Stop stop) {
         this.explorer = explorer;
@@ -88,8 +87,8 @@ public final class ReviewAnswerer {
     }
 
     /**
-     * Answers each question for a design, counting only failures relevant to that question. The questions that a
-     * committed counterexample answers go first, since they need no search.
+     * Answers each question of a review for one design. The questions that a replay can answer go first, since they
+     * need no search.
      *
      * @param listener gets each answer as soon as it is known
      * @return the answers, in the order of the questions
@@ -113,7 +112,8 @@ public final class ReviewAnswerer {
                 if (bug != null) {
                     answer = searchForBug(bug);
                 } else {
-                    // A search stops at the first bug. So if a known bug would get in the way, search the fixed series.
+                    // Some presets reach a known bug of the posted series, and a search would stop at that bug.
+                    // For those questions asPosted() is false, and the fixed series is searched instead.
                     Design searched = concern.asPosted() ? design : review.fixedSeries();
                     answer = searchForAnyFailure(searched, concern.preset());
                 }
@@ -125,23 +125,23 @@ public final class ReviewAnswerer {
     }
 
     /**
-     * The bug that a question uncovers, or null if it uncovers no bug. If the design is a proposed fix of the series,
-     * returns a copy of the bug that names this design.
+     * The known bug that a question uncovers, or null if there is none. A bug names the design to check, which is the
+     * posted series. To check a proposed fix instead, this method returns a copy of the bug that names the fix.
      */
     private static @Nullable SeededBug bugToFind(Review review, Concern concern, Design design) {
         SeededBug bug = concern.bug();
         return bug == null || design.equals(review.postedSeries()) ? bug : bug.withDesign(design);
     }
 
-    /** Replays the bug's committed counterexample, and searches only if that does not show it. */
+    /** Replays the bug's counterexample file, and searches only if the replay does not show the bug. */
     Answer replayOrSearch(SeededBug bug) {
         Answer replayed = replay(bug);
         return replayed == null ? searchForBug(bug) : replayed;
     }
 
     /**
-     * Replays the bug's committed counterexample on its design. Returns null if there is none, or it does not show the
-     * bug.
+     * Replays the bug's counterexample file on the design that the bug names. Returns null if there is no such file, or
+     * if the replay does not show the bug.
      */
     private @Nullable Answer replay(SeededBug bug) {
         // An interrupted review replays nothing. The search that follows then reports the interruption.
@@ -150,15 +150,16 @@ public final class ReviewAnswerer {
             return null;
         }
         Run run = Run.of(committed.bounds(), bug.design(), committed.compare(), committed.ops());
+        // The first check that has failed in the run, or null.
         Divergence divergence = run.divergence();
         if (divergence == null || !bug.isShownBy(divergence)) {
             return null;
         }
         Counterexample failure = committed;
         if (!committed.design().equals(bug.design().name())) {
-            // The steps are minimal for the posted series, but perhaps not for this proposed fix of it.
-            // So the new counterexample does not claim to be minimal.
-            Minimal unshrunk = new Minimal(run.ops().size(), null, Minimal.Claim.UNFINISHED);
+            // The file was recorded on another design, so the run needs a counterexample of its own. On this design
+            // fewer steps may be enough, so the new counterexample does not claim to be minimal.
+            Minimal unshrunk = new Minimal(run.ops().size(), /* from= */ null, Minimal.Claim.UNFINISHED);
             failure = Counterexample.ofFailingRun(
                     committed.id(),
                     DesignField.of(bug.design()),
@@ -182,7 +183,7 @@ public final class ReviewAnswerer {
         if (bug.compare() == Compare.RESULTS) {
             return searchAtRandom(bug);
         }
-        ExplorationSettings forThisBugOnly = searchParameters(bug.design(), bug.preset())
+        ExplorationSettings forThisBugOnly = searchSettings(bug.design(), bug.preset())
                 .withCompare(bug.compare())
                 .onlyMatching(bug::isShownBy);
         return searchExhaustively(forThisBugOnly, bug);
@@ -208,37 +209,42 @@ public final class ReviewAnswerer {
     Answer searchForAnyFailure(Design design, String preset) {
         return answersByDesignAndPreset.computeIfAbsent(
                 new DesignInPreset(design, preset),
-                key -> searchExhaustively(searchParameters(design, preset), /* bug= */ null));
+                key -> searchExhaustively(searchSettings(design, preset), /* bug= */ null));
     }
 
     /**
-     * Searches at random for a bug whose harm must be visible to a program. An exhaustive search cannot show that harm,
-     * because it stops at the first difference in internal state.
+     * Searches at random for a bug that must show as a wrong result of a step. An exhaustive search would stop before
+     * that result, at the first wrong internal state.
      */
     private Answer searchAtRandom(SeededBug bug) {
         // The search takes random steps until the bug shows, or the budget is used up.
-        SeededBugSearch.SearchedBug caught = new SeededBugSearch(SEED, stop)
+        SeededBugSearch.SearchedBug result = new SeededBugSearch(SEED, stop)
                 .findAndShrink(bug, bug.compare(), Limit.ofSteps(RANDOM_STEPS), Progress.NONE);
         return new Answer(
                 bug.design(),
                 Presets.get(bug.preset()),
-                caught.stepsSearched(),
-                "random steps did not find this bug, and are no proof",
-                caught.counterexample());
+                result.stepsSearched(),
+                /* incompleteBecause= */ "random steps did not find this bug, and are no proof",
+                result.counterexample());
     }
 
-    /** The parameters of an exhaustive search of a design in the preset of this name. */
-    private static ExplorationSettings searchParameters(Design design, String name) {
-        // fitting() adapts the preset to the design. The last argument lets the search treat states as equal if they
-        // differ only in their numbering (symmetry reduction). That is valid if the design saves tags by swap slot.
-        return ExplorationSettings.wholePreset(
-                DesignPresets.withProfileOfDesign(Presets.get(name), design), design, design.savesTagsBySlot());
+    /** The settings for an exhaustive search of a design in a preset. */
+    private static ExplorationSettings searchSettings(Design design, String presetName) {
+        // The design decides when tags are saved and zeroed, so its options replace the preset's.
+        Preset preset = DesignPresets.withProfileOfDesign(Presets.get(presetName), design);
+        // With symmetry, the search treats states as equal if they differ only in their numbering. That is valid only
+        // if the design keeps no other state than the saved tags of each swap slot.
+        return ExplorationSettings.wholePreset(preset, design, /* symmetry= */ design.savesTagsBySlot());
     }
 
-    /** Runs a search, and turns its failure, if any, into a counterexample for the given bug. */
-    private Answer searchExhaustively(ExplorationSettings question, @Nullable SeededBug bug) {
-        Preset preset = question.preset();
-        Design design = question.design();
+    /**
+     * Runs a search, and turns its failure, if any, into a counterexample.
+     *
+     * @param bug the known bug that the search looks for, or null if it looks for any failure
+     */
+    private Answer searchExhaustively(ExplorationSettings settings, @Nullable SeededBug bug) {
+        Preset preset = settings.preset();
+        Design design = settings.design();
         if (design == null) {
             throw new IllegalArgumentException("a question without a design");
         }
@@ -246,7 +252,7 @@ public final class ReviewAnswerer {
             return new Answer(
                     design, preset, /* explored= */ 0, "the review was interrupted", /* counterexample= */ null);
         }
-        ExplorationResult explored = explorer.apply(question);
+        ExplorationResult explored = explorer.apply(settings);
         // The steps that lead to a failure, or null if the search has found none.
         List<Op> failing = explored.failingSteps();
         Counterexample cex = failing == null
@@ -261,14 +267,14 @@ public final class ReviewAnswerer {
         if (!explored.isExhausted()) {
             return "the search ended early";
         }
-        // unwanted() counts the failures that the search has met but was not looking for.
+        // A search for one bug ignores other failures, but does not explore the states that come after them.
         if (explored.ignoredFailures() > 0) {
             return "another bug hides some states; explore shows it";
         }
         if (!explored.provesProgress()) {
             return "the search for deadlocks reached its limit";
         }
-        // A preset that combines features proves little if no page has met them together.
+        // A preset such as swap+fork proves little if no page was both swapped and forked.
         return explored.featuresNeverTogether() ? "the features never acted on the same page" : null;
     }
 }

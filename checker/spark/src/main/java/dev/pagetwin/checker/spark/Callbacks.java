@@ -23,8 +23,9 @@ public final class Callbacks implements SparkPlugin {
     private static final Map<String, UnaryOperator<String>> HANDLERS = new ConcurrentHashMap<>();
 
     /** On an executor: its connection to the driver, once Spark has loaded the plugin. */
-    private static volatile @Nullable PluginContext executor;
+    private static volatile @Nullable PluginContext executorContext;
 
+    /** Stands for the handler with this id. A job takes the handle to its executor; the driver closes it at the end. */
     private record Handle(String id) implements Cluster.Callback {
         private static final long serialVersionUID = 1L;
 
@@ -34,7 +35,7 @@ public final class Callbacks implements SparkPlugin {
          */
         @Override
         public String call(String message) {
-            PluginContext context = executor;
+            PluginContext context = executorContext;
             if (context == null) {
                 throw new IllegalStateException("this executor has not loaded pagetwin's plugin");
             }
@@ -52,6 +53,7 @@ public final class Callbacks implements SparkPlugin {
         }
     }
 
+    /** On the driver: registers a handler, which turns a message into its reply. Returns the handle for calling it. */
     static Cluster.Callback open(UnaryOperator<String> handler) {
         Handle handle = new Handle(UUID.randomUUID().toString());
         HANDLERS.put(handle.id(), handler);
@@ -80,7 +82,7 @@ public final class Callbacks implements SparkPlugin {
         return new ExecutorPlugin() {
             @Override
             public void init(PluginContext context, Map<String, String> settings) {
-                executor = context;
+                executorContext = context;
             }
         };
     }

@@ -32,49 +32,50 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A {@link Cluster} backed by a Spark context. It runs exhaustive searches through {@link SparkSearch}, and independent
  * jobs, such as random tests, as one Spark task each.
  *
- * <p>A search divides its states by their hashes into <em>partitions</em>. A <em>shard</em> (called a slice in
- * {@code SparkSearch}) is a range of partitions that one Spark task works on.
+ * <p>A search divides the model's states by their hashes into a fixed number of <em>partitions</em>. A <em>shard</em>
+ * is a range of partitions that one Spark task works on. A search may start with one shard, and split it as it grows.
  */
 final class SparkCluster implements SearchCluster {
     /**
-     * The least number of partitions. The search on threads uses the same number, so that both report the same traces.
+     * The minimum number of partitions. The partitions affect which counterexample a search reports. So the search
+     * without Spark uses the same number, and both report the same counterexample.
      */
-    private static final int PARTITIONS = 64;
+    private static final int MIN_PARTITIONS = 64;
 
     private static final int MAX_PARTITIONS = 1 << 12;
 
     /**
-     * The shards for each local thread. The search is breadth first, and all tasks must finish one depth before the
-     * next begins. With only one shard each, the faster threads would sit idle.
+     * The number of shards for each thread, if Spark runs locally. The search is breadth first, and all tasks must
+     * finish one depth before the next begins. With only one shard each, the faster threads would sit idle.
      */
     private static final int SHARDS_PER_THREAD = 2;
 
     private final JavaSparkContext spark;
 
-    /** How a search protects its progress: whether checkpoints go to reliable storage, and how often. */
+    /** Whether a search writes checkpoints to a directory, and how often. */
     private final SparkSearch.Safety safety;
 
     /** The directory for checkpoints, or null if there is none. */
     private final @Nullable Path directory;
 
     /** The most shards that a search may use. */
-    private final int shards;
+    private final int maxShards;
 
-    /**
-     * The shards with which a search starts. That is one shard, unless the user has given a number. The search may
-     * split its shards until it has {@link #shards}.
-     */
+    /** The number of shards with which a search starts: 1, unless the user has given {@code --shards}. */
     private final int initialShards;
 
     private final int partitions;
 
     /**
-     * A task may find that the code under test cannot be tested. Spark retries a failed task, and a retry that passes
-     * would hide that. This listener remembers such a failure, and its {@code check} throws it.
+     * A task fails if it finds that the user's code cannot be tested. Spark retries a failed task, and a retry that
+     * passes would hide the failure. This listener remembers the failure, and its {@code check} throws it.
      */
     private final RefusedTasks refusedTasks = new RefusedTasks();
 
-    /** @param directory a private checkpoint directory, deleted on close; or null */
+    /**
+     * @param local whether the executors are threads of this process
+     * @param directory a private checkpoint directory, deleted on close; or null
+     */
     SparkCluster(JavaSparkContext spark, ClusterOptions options, boolean local, @Nullable Path directory)
             throws ClusterException {
         this.spark = spark;
@@ -84,14 +85,15 @@ final class SparkCluster implements SearchCluster {
                 /* reliable= */ directory != null, checkpointInterval == null ? Duration.ZERO : checkpointInterval);
         this.directory = directory;
         int defaultShards = local
-                ? Math.min(roundUpToPowerOfTwo(SHARDS_PER_THREAD * spark.defaultParallelism()), PARTITIONS)
-                : PARTITIONS;
-        // The option is 0 unless the user has given --shards.
-        this.shards = options.shards() > 0 ? options.shards() : defaultShards;
-        this.initialShards = options.shards() > 0 ? shards : 1;
-        this.partitions = Math.max(PARTITIONS, roundUpToPowerOfTwo(shards));
-        if (shards > MAX_PARTITIONS) {
-            throw new ClusterException("--shards: found " + shards + ", expected at most " + MAX_PARTITIONS);
+                ? Math.min(roundUpToPowerOfTwo(SHARDS_PER_THREAD * spark.defaultParallelism()), MIN_PARTITIONS)
+                : MIN_PARTITIONS;
+        boolean userGaveShards = options.shards() > 0;
+        this.maxShards = userGaveShards ? options.shards() : defaultShards;
+        this.initialShards = userGaveShards ? maxShards : 1;
+        // Each shard needs at least one partition.
+        this.partitions = Math.max(MIN_PARTITIONS, roundUpToPowerOfTwo(maxShards));
+        if (maxShards > MAX_PARTITIONS) {
+            throw new ClusterException("--shards: found " + maxShards + ", expected at most " + MAX_PARTITIONS);
         }
     }
 
@@ -103,22 +105,21 @@ final class SparkCluster implements SearchCluster {
     /** Describes the cluster for the user. */
     @Override
     public String words() {
-        return "spark " + spark.version() + " at " + spark.master() + ", " + (initialShards < shards ? "up to " : "")
-                + Phrases.count(shards, "shard");
+        return "spark " + spark.version() + " at " + spark.master() + ", " + (initialShards < maxShards ? "up to " : "")
+                + Phrases.count(maxShards, "shard");
     }
 
     @Override
     public int shards() {
-        return shards;
+        return maxShards;
     }
 
     /** @throws IOException if a Spark job or a checkpoint fails */
     @Override
     public SearchResult explore(ModelSource source, ProgressListener observer) throws IOException {
         try {
-            // The "order" describes this search to the executors.
-            Workers.Order order = new Workers.Order(UUID.randomUUID(), source, partitions, initialShards);
-            SearchResult result = new SparkSearch(spark, order, shards, safety).run(observer);
+            Workers.Order description = new Workers.Order(UUID.randomUUID(), source, partitions, initialShards);
+            SearchResult result = new SparkSearch(spark, description, maxShards, safety).run(observer);
             refusedTasks.check(spark);
             return result;
         } catch (Exception e) {
@@ -138,7 +139,7 @@ final class SparkCluster implements SearchCluster {
         }
         try {
             List<T> results = new ArrayList<>();
-            // One task for each job. Spark needs at least one partition, even without jobs.
+            // One task for each job. Spark needs at least one task, even without jobs.
             int tasks = Math.max(1, packed.size());
             List<byte[]> answers =
                     spark.parallelize(packed, tasks).map(SparkCluster::runJob).collect();
@@ -173,7 +174,8 @@ final class SparkCluster implements SearchCluster {
     }
 
     /**
-     * Runs on an executor. The job and its result travel as bytes, so that {@link ApplicationObjectStream} reads them.
+     * Runs a job on an executor. Jobs and results are sent as byte arrays, so that {@link ApplicationObjectStream}
+     * deserialises them with pagetwin's class loader.
      */
     private static byte[] runJob(byte[] job) {
         return serialise(((Job<?>) deserialise(job)).run());
@@ -214,9 +216,16 @@ final class SparkCluster implements SearchCluster {
 
     /**
      * Turns the failure of a Spark job into the exception to throw. Spark wraps what a task throws, so this method
-     * looks through the causes. It returns a {@code ClusterException} as it is, and throws an unchecked exception from
-     * pagetwin's own code directly. A failure of Spark itself is reduced to one line. Callers catch {@code Exception}
-     * because Scala does not declare checked exceptions.
+     * looks through the causes:
+     *
+     * <ul>
+     *   <li>A {@code ClusterException} is returned as it is.
+     *   <li>An unchecked exception from pagetwin's own code is thrown again.
+     *   <li>A failure of Spark itself is returned as a {@code ClusterException} with a one-line message.
+     * </ul>
+     *
+     * <p>The parameter is any {@code Exception} because Spark is written in Scala, which does not declare checked
+     * exceptions.
      */
     private static IOException toIOExceptionOrRethrow(Exception e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {

@@ -52,10 +52,9 @@ public final class SparkEngine implements ClusterProvider {
             "spark.log.level", "OFF",
             "spark.serializer", KryoSerializer.class.getName(),
             "spark.kryo.registrator", WordSerializers.class.getName(),
-            // A shard, or slice, is the part of the search that one task works on.
-            // The messages between shards never get this large, but the statistics of a shard can.
+            // The messages between tasks never get this large, but the statistics that a task reports can.
             "spark.kryoserializer.buffer.max", "512m",
-            // Write shuffle output once, instead of one file per slice followed by a merge.
+            // Write shuffle output once, instead of one file per RDD partition followed by a merge.
             "spark.shuffle.sort.bypassMergeThreshold", "1",
             "spark.task.maxFailures", "8",
             "spark.stage.maxConsecutiveAttempts", "16",
@@ -77,9 +76,10 @@ public final class SparkEngine implements ClusterProvider {
         }
         SparkConf conf = configuration(options);
         String master = conf.get("spark.master");
-        // A remote executor can fail, so its checkpoints need a shared directory. A null interval means no checkpoints.
+        // A remote executor can fail, so its checkpoints must go to a shared directory.
+        boolean wantsCheckpoints = options.checkpointInterval() != null;
         boolean hasCheckpointDirectory = options.checkpoint() != null;
-        if (!isLocal(master) && !hasCheckpointDirectory && options.checkpointInterval() != null) {
+        if (!isLocal(master) && wantsCheckpoints && !hasCheckpointDirectory) {
             throw new ClusterException("--master " + master + ": needs --checkpoint, with a directory that all of its "
                     + "nodes share, to recover from executor failures");
         }
@@ -118,7 +118,7 @@ public final class SparkEngine implements ClusterProvider {
         }
         conf.setIfMissing("spark.master", DEFAULT_MASTER);
         String url = conf.get("spark.master");
-        // No other machine needs to reach this driver.
+        // If the master is on this machine, the driver need only listen on the loopback address.
         if (isLocal(url) || url.startsWith("spark://127.0.0.1:")) {
             conf.setIfMissing("spark.driver.host", "127.0.0.1");
             conf.setIfMissing("spark.driver.bindAddress", "127.0.0.1");
@@ -133,7 +133,7 @@ public final class SparkEngine implements ClusterProvider {
         return conf;
     }
 
-    /** The jar or directory containing this class. Executors need it too. */
+    /** The path of the jar or directory that contains this class, or "" if it is unknown. */
     private static String ownJar() throws ClusterException {
         CodeSource source = SparkEngine.class.getProtectionDomain().getCodeSource();
         if (source == null) {
@@ -187,7 +187,7 @@ public final class SparkEngine implements ClusterProvider {
         } catch (RuntimeException e) {
             throw new ClusterException("--master " + master + ": cannot be used, " + firstLine(e));
         } catch (Exception e) {
-            // Scala does not declare checked exceptions.
+            // SparkException is checked, but Scala does not declare it. So Java forbids a catch clause for it here.
             if (e instanceof SparkException) {
                 throw new ClusterException("--master " + master + ": cannot be used, " + firstLine(e));
             }

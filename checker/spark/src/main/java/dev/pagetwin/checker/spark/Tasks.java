@@ -11,9 +11,13 @@ import org.apache.spark.api.java.function.PairFlatMapFunction;
 import scala.Tuple2;
 
 /**
- * The functions that Spark runs on the executors for one level of a {@link SparkSearch}. Each partition of an RDD holds
- * one {@link Slice}, a shard of the state space. A message between slices travels as a pair of its address and its
- * content, a {@code long[]}. A {@link Workers.Order} describes the search that a task works for.
+ * The functions that Spark runs on the executors for one level of a {@link SparkSearch}, a breadth-first search of a
+ * model's states. The states are divided by their hashes into {@link Slice}s. Each partition of an RDD holds exactly
+ * one slice, so a function reads only one element from its iterator of slices.
+ *
+ * <p>Slices send each other the new states in messages. A message travels as a pair: its address, which names the
+ * receiving slice, and its content, a {@code long[]}. A {@link Workers.Order} describes the search that a task works
+ * for. The computing is done by a {@link SliceWorker}, which is costly to create, so tasks borrow it from a pool.
  */
 final class Tasks {
     private Tasks() {}
@@ -22,29 +26,35 @@ final class Tasks {
         return new Tuple2<>(message.address(), message.words());
     }
 
-    /** Expands a slice into messages, lazily. Once Spark has read the last message, the borrowed worker is released. */
+    /**
+     * Computes the successors of a slice's newest states, and returns them lazily as messages. Once Spark has read the
+     * last message, the borrowed worker is released.
+     */
     record Expand(Workers.Order order, int level) implements PairFlatMapFunction<Iterator<Slice>, Long, long[]> {
         private static final long serialVersionUID = 1L;
 
         @Override
         public Iterator<Tuple2<Long, long[]>> call(Iterator<Slice> slices) {
-            SliceWorker work = Workers.borrow(order);
+            SliceWorker worker = Workers.borrow(order);
             Slice slice = slices.next();
             // Remembers the states that this slice has already sent, so that they need not be sent again.
-            SentKeys sent = Workers.takeSent(order, work, slice.number(), level);
-            Iterator<ShuffleMessage> messages = work.expand(slice, level, sent);
+            SentKeys sent = Workers.takeSent(order, worker, slice.number(), level);
+            Iterator<ShuffleMessage> messages = worker.expand(slice, level, sent);
             return new Iterator<>() {
                 private boolean released;
 
                 @Override
                 public boolean hasNext() {
-                    boolean more = !released && messages.hasNext();
-                    if (!more && !released) {
-                        released = true;
-                        Workers.release(order, sent);
-                        Workers.release(order, work);
+                    if (released) {
+                        return false;
                     }
-                    return more;
+                    if (messages.hasNext()) {
+                        return true;
+                    }
+                    released = true;
+                    Workers.release(order, sent);
+                    Workers.release(order, worker);
+                    return false;
                 }
 
                 @Override
@@ -55,15 +65,15 @@ final class Tasks {
         }
     }
 
-    /** Builds the next slice from the previous slice and the messages received. */
+    /** Builds the next version of a slice, by adding the states in the messages that it has received. */
     record Accept(Workers.Order order)
             implements FlatMapFunction2<Iterator<Slice>, Iterator<Tuple2<Long, long[]>>, Slice> {
         private static final long serialVersionUID = 1L;
 
         @Override
         public Iterator<Slice> call(Iterator<Slice> slices, Iterator<Tuple2<Long, long[]>> arrived) {
-            SliceWorker work = Workers.borrow(order);
-            Slice next = work.accept(slices.next(), new Iterator<>() {
+            SliceWorker worker = Workers.borrow(order);
+            Slice next = worker.accept(slices.next(), new Iterator<>() {
                 @Override
                 public boolean hasNext() {
                     return arrived.hasNext();
@@ -75,24 +85,27 @@ final class Tasks {
                     return new ShuffleMessage(pair._1(), pair._2());
                 }
             });
-            Workers.release(order, work);
+            Workers.release(order, worker);
             return List.of(next).iterator();
         }
     }
 
-    /** Splits a slice into smaller ones, each paired with the address that routes it to its new partition. */
+    /** Splits a slice into {@code factor} slices, each paired with the address that routes it to its new partition. */
     record Split(int factor) implements PairFlatMapFunction<Slice, Long, Slice> {
         private static final long serialVersionUID = 1L;
 
         @Override
         public Iterator<Tuple2<Long, Slice>> call(Slice slice) {
             return slice.split(factor).stream()
-                    .map(part -> new Tuple2<>(ShuffleMessage.address(part.number(), 0), part))
+                    .map(part -> new Tuple2<>(ShuffleMessage.address(part.number(), /* sequenceNumber= */ 0), part))
                     .iterator();
         }
     }
 
-    /** Materialises a slice and its parent links in one job; returns the slice's summary. */
+    /**
+     * Returns a slice's statistics. It also reads the slice's <em>links</em>, which record the parent of each new
+     * state, so that one Spark job computes both the slice and its links.
+     */
     record Summarise() implements FlatMapFunction2<Iterator<byte[][]>, Iterator<Slice>, long[]> {
         private static final long serialVersionUID = 1L;
 

@@ -13,14 +13,20 @@ import java.util.UUID;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A cache, in each executor process, of what the tasks of one search can reuse. Creating the model and a
- * {@link SliceWorker} (a <em>worker</em>) costs more than running many tasks, so a task borrows an idle worker and
- * releases it afterwards. Each slice (a shard of the state space) also has {@link SentKeys}, its record of the states
- * that it has already sent to other slices. These are borrowed and released in the same way.
+ * A cache, in each Spark process, of the objects that the tasks of one search can reuse. The search divides a model's
+ * states into <em>slices</em>, and each task works on one slice. The cache holds two kinds of object:
+ *
+ * <ul>
+ *   <li>A {@link SliceWorker} (a <em>worker</em>) computes the successors of states. Creating a worker and its model
+ *       costs more than running many tasks, so a task borrows an idle worker and releases it afterwards.
+ *   <li>{@link SentKeys} records the states that a slice has already sent to other slices, so that it need not send
+ *       them again. A task takes the record of its slice, and releases it afterwards.
+ * </ul>
  *
  * <p>Only the latest search is cached. Anything that is released for another search is dropped.
  */
 final class Workers {
+    /** The cache of the latest search, or null if there is none. */
     private static @Nullable Workers current;
 
     private final Order order;
@@ -28,7 +34,14 @@ final class Workers {
     private final Deque<SliceWorker> idle = new ArrayDeque<>();
     private final Map<Integer, SentKeys> sentKeysBySlice = new HashMap<>();
 
-    /** What a task must know of its search: its id, how to build its model, and how its states are divided. */
+    /**
+     * Describes a search to its tasks, like a work order.
+     *
+     * @param search the id of the search
+     * @param source builds the model to search
+     * @param partitions the number of parts into which the states are divided by their hashes
+     * @param slices the number of slices. Each slice owns a range of partitions
+     */
     record Order(UUID search, ModelSource source, int partitions, int slices) implements Serializable {
         private static final long serialVersionUID = 1L;
 
@@ -55,27 +68,29 @@ final class Workers {
     /** Borrows a worker for exclusive use until {@code release}. */
     static SliceWorker borrow(Order order) {
         Workers workers = forOrder(order);
-        SliceWorker work;
+        SliceWorker worker;
         synchronized (workers) {
-            work = workers.idle.pollLast();
+            worker = workers.idle.pollLast();
         }
-        return work == null ? new SliceWorker(workers.model, order.partitions(), order.slices()) : work;
+        return worker == null ? new SliceWorker(workers.model, order.partitions(), order.slices()) : worker;
     }
 
     /**
-     * Takes the slice's cache of sent keys for exclusive use by one task attempt. Returns an empty cache if this
-     * process has no cache that is valid at this level of the search.
+     * Takes a slice's record of sent states, for exclusive use until {@code release}. Returns an empty record if this
+     * process has none, or if the record already includes this level, as when Spark runs a task a second time.
+     *
+     * @param level the depth that the breadth-first search has reached
      */
-    static SentKeys takeSent(Order order, SliceWorker work, int slice, int level) {
+    static SentKeys takeSent(Order order, SliceWorker worker, int slice, int level) {
         Workers workers = forOrder(order);
         SentKeys sentKeys;
         synchronized (workers) {
             sentKeys = workers.sentKeysBySlice.remove(slice);
         }
-        // work.newSentKeys() creates an empty cache.
-        return sentKeys != null && sentKeys.isUsableAtLevel(level) ? sentKeys : work.newSentKeys(slice);
+        return sentKeys != null && sentKeys.isUsableAtLevel(level) ? sentKeys : worker.newSentKeys(slice);
     }
 
+    /** Gives back the record from {@link #takeSent}. */
     static synchronized void release(Order order, SentKeys sentKeys) {
         Workers workers = current;
         if (workers != null && workers.order.equals(order)) {
@@ -85,19 +100,20 @@ final class Workers {
         }
     }
 
+    /** Gives back the worker from {@link #borrow}. */
+    static synchronized void release(Order order, SliceWorker worker) {
+        Workers workers = current;
+        if (workers != null && workers.order.equals(order)) {
+            synchronized (workers) {
+                workers.idle.addLast(worker);
+            }
+        }
+    }
+
     /** Frees this process's cache for a finished search. */
     static synchronized void forget(Order order) {
         if (current != null && current.order.search().equals(order.search())) {
             current = null;
-        }
-    }
-
-    static synchronized void release(Order order, SliceWorker work) {
-        Workers workers = current;
-        if (workers != null && workers.order.equals(order)) {
-            synchronized (workers) {
-                workers.idle.addLast(work);
-            }
         }
     }
 }

@@ -15,24 +15,26 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Plays the kernel's part in a fault on a PTE whose page still needs tag storage ({@code do_fault_on_access}), as a
- * sequence of model operations. Tag storage is reserved in blocks, and a block may hold data pages while no tags need
- * it.
+ * Plays the kernel's part in a fault on a PTE whose page still needs tag storage ({@code do_fault_on_access}), by
+ * running the model's steps one after another. <em>Tag storage</em> is the memory for MTE tags. It is divided into
+ * blocks, and the kernel lends a block to data pages while no tags need it. To <em>claim</em> a block is to migrate
+ * those pages away and take the block back for tags.
  *
  * <ol>
- *   <li>If the page has its tag storage, the PTE is made accessible.
- *   <li>Otherwise each block that the page needs is claimed: its data pages are migrated away, and it is taken for
- *       tags.
- *   <li>If a block stays busy, or the page's frame cannot be tagged at all, the faulting page is migrated instead.
+ *   <li>If the faulting page has its tag storage, the PTE is made accessible.
+ *   <li>Otherwise each block that the page needs is claimed, and then the PTE is made accessible.
+ *   <li>If a block cannot be emptied, or the page's frame cannot be tagged at all, the faulting page is migrated
+ *       instead.
  * </ol>
  */
 class FaultHandler {
+    /** Runs each step on both the specification and the implementation. */
     private final PolicyTwin twin;
+
     private final MigrationTargets targets;
     private int migratedPages;
     private int maxClaimAttempts;
 
-    /** @param targets chooses migration targets */
     public FaultHandler(PolicyTwin twin, MigrationTargets targets) {
         this.twin = twin;
         this.targets = targets;
@@ -59,7 +61,10 @@ class FaultHandler {
         SIGNAL
     }
 
-    /** Hook to inject a failure while a tag block is claimed; null for none. */
+    /**
+     * Lets a test make the next attempt to claim a block fail, by returning {@code SIGNAL} or {@code NOMEM}. Returns
+     * null for no failure.
+     */
     protected Storage.@Nullable Why injectedFailure(Reserving call) {
         return null;
     }
@@ -79,23 +84,27 @@ class FaultHandler {
         Machine m = twin.machine();
         Pfn page = m.mm(mm).presentAt(va).page();
         if (m.hasStorage(page)) {
+            // Storage.Map makes the PTE accessible.
             twin.stepMustSucceed(new Storage.Map(mm, va));
             return FaultOutcome.MAPPED;
         }
         boolean canBeTagged = m.pagesOf(page).stream().allMatch(m::taggable);
         if (!canBeTagged) {
-            return afterFailedClaim(twin.step(new Storage.Evacuate(mm, va)), mm, va, page);
+            // Evacuate isolates the page for migration, and then returns EBUSY.
+            Result failure = twin.step(new Storage.Evacuate(mm, va));
+            return migrateOrSignal(failure, mm, va, page);
         }
         twin.stepMustSucceed(new Storage.Reserve(mm, va));
-        Result last = Result.OK;
+        Result lastAttempt = Result.OK;
+        // The process stays in a Reserving call until it has claimed all blocks, or the model has given up on a block.
         while (twin.machine().mm(mm).call() instanceof Reserving call) {
-            last = claimNextBlock(mm, call);
+            lastAttempt = claimNextBlock(mm, call);
         }
-        if (last instanceof Result.Ok) {
+        if (lastAttempt instanceof Result.Ok) {
             twin.stepMustSucceed(new Storage.Map(mm, va));
             return FaultOutcome.MAPPED;
         }
-        return afterFailedClaim(last, mm, va, page);
+        return migrateOrSignal(lastAttempt, mm, va, page);
     }
 
     /** Makes one attempt to empty and claim the block that the reservation needs next. */
@@ -105,12 +114,13 @@ class FaultHandler {
         if (cause == Storage.Why.SIGNAL || cause == Storage.Why.NOMEM) {
             return twin.step(new Storage.Fail(mm, cause));
         }
-        for (Pfn frame : twin.machine().frames(call.next())) {
+        Pfn block = call.next();
+        for (Pfn frame : twin.machine().frames(block)) {
             if (!twin.machine().free(frame)) {
                 migrateOutOfFrame(frame);
             }
         }
-        boolean isBlockEmpty = twin.machine().empty(call.next());
+        boolean isBlockEmpty = twin.machine().empty(block);
         if (isBlockEmpty) {
             twin.stepMustSucceed(new Storage.Claim(mm));
             return Result.OK;
@@ -119,9 +129,9 @@ class FaultHandler {
     }
 
     /** Handles a failure to reserve tag storage for the page's current frame. */
-    private FaultOutcome afterFailedClaim(Result cause, MmId mm, Va va, Pfn page) {
-        // EBUSY means that the page may get tag storage in another frame. Any other error ends the fault.
-        if (!cause.equals(new Result.Failed(Errno.EBUSY))) {
+    private FaultOutcome migrateOrSignal(Result failure, MmId mm, Va va, Pfn page) {
+        // EBUSY means that the failed step has isolated the page, so that it can migrate. Other errors end the fault.
+        if (!failure.equals(new Result.Failed(Errno.EBUSY))) {
             return FaultOutcome.SIGNAL;
         }
         return migrateFaultingPage(mm, va, page);
@@ -129,39 +139,50 @@ class FaultHandler {
 
     /** Migrates the isolated page to a frame that can get tag storage. */
     protected FaultOutcome migrateFaultingPage(MmId mm, Va va, Pfn page) {
-        return migrateIsolated(page, /* tagged= */ true) ? FaultOutcome.MOVED : FaultOutcome.SIGNAL;
+        return migrateIsolated(page, /* needsTaggableFrame= */ true) ? FaultOutcome.MOVED : FaultOutcome.SIGNAL;
     }
 
     /** Tries to isolate a page and migrate it out of its frame. Returns whether it moved. */
     public boolean migrateOutOfFrame(Pfn page) {
-        return twin.step(new Migrate.Isolate(page)) instanceof Result.Ok && migrateIsolated(page, /* tagged= */ false);
+        Result isolation = twin.step(new Migrate.Isolate(page));
+        return isolation instanceof Result.Ok && migrateIsolated(page, /* needsTaggableFrame= */ false);
     }
 
     /**
      * Migrates an isolated page as {@code migrate_pages} does: unmaps, copies and remaps it. Returns whether it moved.
+     *
+     * @param needsTaggableFrame whether the target frame must support tags even if the page has no tags yet
      */
-    private boolean migrateIsolated(Pfn page, boolean tagged) {
+    private boolean migrateIsolated(Pfn page, boolean needsTaggableFrame) {
         List<Mapping> mappings = mappingsOf(page);
         List<Mapping> unmapped = new ArrayList<>();
         for (Mapping mapping : mappings) {
-            if (!(twin.step(new Migrate.Unmap(mapping.mm(), mapping.va())) instanceof Result.Ok)) {
+            Result result = twin.step(new Migrate.Unmap(mapping.mm(), mapping.va()));
+            if (!(result instanceof Result.Ok)) {
                 break;
             }
             unmapped.add(mapping);
         }
-        boolean done = unmapped.size() == mappings.size() && tryCopy(page, tagged || needsTagStorage(page));
+        boolean moved = false;
+        if (unmapped.size() == mappings.size()) {
+            moved = tryMoveToNewFrame(page, needsTaggableFrame || needsTagStorage(page));
+        }
+        // Remap maps the new frame if the page has moved, and otherwise the old frame.
         unmapped.forEach(mapping -> twin.stepMustSucceed(new Migrate.Remap(mapping.mm(), mapping.va())));
         twin.stepMustSucceed(new Migrate.Finish(page));
-        migratedPages += done ? 1 : 0;
-        return done;
+        migratedPages += moved ? 1 : 0;
+        return moved;
     }
 
-    private boolean tryCopy(Pfn page, boolean tagged) {
-        Pfn to = targets.target(tagged);
-        if (!(twin.step(new Migrate.Copy(page, to)) instanceof Result.Ok)) {
+    /** Copies an unmapped page to a new frame, and lets the copy replace the page. Returns whether both succeeded. */
+    private boolean tryMoveToNewFrame(Pfn page, boolean needsTaggableFrame) {
+        Pfn to = targets.target(needsTaggableFrame);
+        Result copy = twin.step(new Migrate.Copy(page, to));
+        if (!(copy instanceof Result.Ok)) {
             return false;
         }
-        if (twin.step(new Migrate.Move(page, /* busy= */ false)) instanceof Result.Ok) {
+        Result move = twin.step(new Migrate.Move(page, /* busy= */ false));
+        if (move instanceof Result.Ok) {
             return true;
         }
         twin.stepMustSucceed(new Migrate.Undo(page));

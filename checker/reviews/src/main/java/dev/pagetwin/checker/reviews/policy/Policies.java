@@ -10,60 +10,36 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The page allocation policies that were proposed for dynamic tag storage, in the order of the discussion. With dynamic
- * tag storage, the memory reserved for MTE tags may hold data pages while no tags need it. Such a page cannot be tagged
- * itself, and must be migrated away when its <em>block</em> of tag storage is needed for tags. The policies differ in
- * which free list holds the tag storage, and in when an allocation takes from it.
+ * The page allocation policies that reviewers proposed for the arm64 patch series "dynamic tag storage". The series
+ * lets <em>tag storage</em>, the memory for MTE tags, hold data pages while no tags need it. Tag storage is divided
+ * into <em>blocks</em>, and each block stores the tags of a fixed range of other frames. When a block is needed for
+ * tags, the data pages in it must be migrated away. A page that lies in tag storage cannot be tagged itself.
  *
- * <p>A {@link Policy} chooses from the three free lists of its {@link PolicyMemory}: ordinary memory, CMA (the
- * contiguous memory allocator's area) and tag storage. A policy without a separate list for tag storage keeps those
- * frames on the CMA list.
+ * <p>A {@link Policy} chooses from three free lists: ordinary memory, CMA and tag storage. Some policies keep tag
+ * storage on the CMA list instead of its own list. The policies also differ in when an allocation takes a frame of tag
+ * storage. {@code memory().firstFree(filter, lists)} finds the first frame on the lists that passes the filter. If
+ * there is no such frame, the resulting {@code Choice} is <em>refused</em>.
  */
 final class Policies {
-    /** Policy factories. Each model instance needs its own policy. */
+    /** A factory for each policy, in the order of the review. Each model kernel needs its own instance of a policy. */
     public static final List<Supplier<Policy>> ALL = List.of(
             FreeLists::new,
             () -> new Zone("zone", "a separate zone, preferred for untagged allocations"),
             () -> new Node("numa", "a CPU-less node, the last fallback for any allocation"),
             () -> new LastResort("migrate-type", "a separate migratetype, the last fallback for untagged allocations"),
-            () -> new InCma("cma-separate", "CMA, and no tagged page in any CMA") {
-                @Override
-                public Choice chooseFrame(boolean tagged) {
-                    return tagged
-                            ? memory().firstFree(ANY_FRAME, memory().ordinary())
-                            : super.chooseFrame(/* tagged= */ false);
-                }
-
-                @Override
-                protected FreeList[] listsForTaggedPages() {
-                    return new FreeList[] {memory().ordinary()};
-                }
-            },
+            () -> new TaggedOutsideCma("cma-separate", "CMA, and no tagged page in any CMA"),
             () -> new InCma("cma-shared", "CMA, with separate free lists of ordinary CMA for tagged pages"),
             () -> new PutBack("cma-put-back", "CMA; a frame that cannot be tagged goes to the end of the list"),
-            () -> new InCma("first-mte", "CMA, all reserved for tags while any VMA is PROT_MTE") {
-                @Override
-                public Claim claimMode() {
-                    // Reserve all blocks while any VMA is PROT_MTE, instead of each block on demand.
-                    return Claim.WHEN_TAGGED;
-                }
-            },
-            () -> new LastResort("carved-out", "no data in tag storage ever") {
-                @Override
-                public Claim claimMode() {
-                    // Reserve all blocks at boot.
-                    return Claim.ALWAYS;
-                }
-            });
+            () -> new ReservedAtFirstMte("first-mte", "CMA, all reserved for tags while any VMA is PROT_MTE"),
+            () -> new ReservedAtBoot("carved-out", "no data in tag storage ever"));
 
     private Policies() {}
 
     /**
-     * Imitates three separate {@code free_area}s: for entirely free tag blocks with their data pages, for partly used
-     * blocks with tagged pages, and for partly used blocks with untagged pages. A tagged allocation first tries the
-     * area for tagged pages, then an entirely free block, and last the area for untagged pages. An untagged allocation
-     * likewise begins with the area for untagged pages. The three areas are not stored, but found by filtering the free
-     * lists.
+     * Keeps tagged and untagged pages apart, so that few blocks are needed for tags. A frame's block is the block that
+     * stores its tags, or, for a frame of tag storage, the block in which it lies. The proposal sorts the free frames
+     * into three {@code free_area}s, by the state of their block: it holds tags, it serves only untagged pages, or it
+     * is entirely free. This class does not store those areas, but finds their frames by filtering the free lists.
      */
     private static final class FreeLists extends Policy {
         FreeLists() {
@@ -81,8 +57,8 @@ final class Policies {
         }
 
         /**
-         * Chooses among the frames that pass the filter. The best frame's block already holds tags. The next best block
-         * is entirely free, and after that comes a block that needs no migration. The last resort is any frame.
+         * Chooses a frame for a tagged page, among the frames that pass the filter. In order of preference, the frame's
+         * block already holds tags, is entirely free, or holds no data to migrate. The last resort is any other frame.
          */
         private Choice chooseTagged(FrameFilter filter) {
             PolicyMemory memory = memory();
@@ -103,8 +79,7 @@ final class Policies {
         private Choice chooseUntagged() {
             FreeList[] lists = {memory().storage(), memory().ordinary(), memory().cma()};
             Choice partlyUsed = memory().firstFree(this::isInBlockOfUntaggedPages, lists);
-            // Otherwise take any frame. Tag storage is tried first. Its available frames all belong to entirely free
-            // blocks, or the search above would have found them.
+            // Otherwise the untagged page takes any frame, and tries tag storage first.
             return partlyUsed.isRefused() ? memory().firstFree(ANY_FRAME, lists) : partlyUsed;
         }
 
@@ -113,7 +88,7 @@ final class Policies {
             return !memory().holdsTags(block) && !isEntirelyFree(block);
         }
 
-        /** Whether the block's own frames and all data frames that it covers are free. */
+        /** Whether the block's own frames are free, and also all frames whose tags the block stores. */
         private boolean isEntirelyFree(@PfnNo int block) {
             for (int i = 0; i < memory().frameCount(); i++) {
                 if (memory().blockOf(Ids.pfn(i)) == block && !memory().isFree(Ids.pfn(i))) {
@@ -125,8 +100,13 @@ final class Policies {
 
         @Override
         public Choice chooseMigrationTarget(boolean tagged) {
-            Choice ready = tagged ? chooseTagged(memory()::canBeTaggedWithoutMigration) : Choice.REFUSED;
-            return ready.isRefused() ? super.chooseMigrationTarget(tagged) : ready;
+            if (tagged) {
+                Choice withoutMigration = chooseTagged(memory()::canBeTaggedWithoutMigration);
+                if (!withoutMigration.isRefused()) {
+                    return withoutMigration;
+                }
+            }
+            return super.chooseMigrationTarget(tagged);
         }
     }
 
@@ -150,6 +130,18 @@ final class Policies {
         }
     }
 
+    /** Reserves all blocks for tags at boot, so that tag storage never holds data. */
+    private static final class ReservedAtBoot extends LastResort {
+        ReservedAtBoot(String name, String description) {
+            super(name, description);
+        }
+
+        @Override
+        public Claim claimMode() {
+            return Claim.ALWAYS;
+        }
+    }
+
     /**
      * Makes tag storage the highest memory zone. Untagged allocations try it first, as movable allocations prefer the
      * highest zone. Tagged allocations skip it.
@@ -161,8 +153,8 @@ final class Policies {
 
         @Override
         public Choice chooseFrame(boolean tagged) {
-            Choice zone = tagged ? Choice.REFUSED : memory().firstFree(ANY_FRAME, memory().storage());
-            return zone.isRefused() ? super.chooseFrame(tagged) : zone;
+            Choice inStorage = tagged ? Choice.REFUSED : memory().firstFree(ANY_FRAME, memory().storage());
+            return inStorage.isRefused() ? super.chooseFrame(tagged) : inStorage;
         }
     }
 
@@ -187,7 +179,7 @@ final class Policies {
         }
     }
 
-    /** Puts tag storage in CMA. Tagged allocations skip it. */
+    /** Puts tag storage on the CMA list. Tagged allocations skip its frames, but may use the rest of CMA. */
     private static class InCma extends Policy {
         InCma(String name, String description) {
             super(name, description);
@@ -201,6 +193,35 @@ final class Policies {
         @Override
         public Choice chooseFrame(boolean tagged) {
             return memory().firstFree(frame -> !tagged || !memory().isStorage(frame), memory().ordinaryAndCma());
+        }
+    }
+
+    /** Like {@link InCma}, but tagged allocations use only ordinary memory, and no CMA at all. */
+    private static final class TaggedOutsideCma extends InCma {
+        TaggedOutsideCma(String name, String description) {
+            super(name, description);
+        }
+
+        @Override
+        public Choice chooseFrame(boolean tagged) {
+            return tagged ? memory().firstFree(ANY_FRAME, memory().ordinary()) : super.chooseFrame(/* tagged= */ false);
+        }
+
+        @Override
+        protected FreeList[] listsForTaggedPages() {
+            return new FreeList[] {memory().ordinary()};
+        }
+    }
+
+    /** Like {@link InCma}, but reserves all blocks for tags while any VMA is PROT_MTE, instead of each on demand. */
+    private static final class ReservedAtFirstMte extends InCma {
+        ReservedAtFirstMte(String name, String description) {
+            super(name, description);
+        }
+
+        @Override
+        public Claim claimMode() {
+            return Claim.WHEN_TAGGED;
         }
     }
 
@@ -224,6 +245,7 @@ final class Policies {
             for (FreeList list : memory().ordinaryAndCma()) {
                 for (int left = list.size(); left > 0; left--) {
                     @PfnNo int frame = Ids.pfn(list.at(0));
+                    // A frame stays on its list while it is reserved for tags, but it is not available then.
                     boolean canAllocate = memory().isAvailable(frame);
                     framesScanned += canAllocate ? 1 : 0;
                     if (canAllocate && !memory().isStorage(frame)) {

@@ -12,12 +12,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Decides which free frame an allocation gets, as {@code get_page_from_freelist} does for movable order-0 pages. The
- * subclasses in {@link Policies} are the proposals for dynamic tag storage, where the memory reserved for MTE tags may
- * hold data pages while no tags need it.
+ * subclasses in {@link Policies} are the proposals for dynamic tag storage. There, <em>tag storage</em> (the memory for
+ * MTE tags) may hold data pages while no tags need it. Before a page can be tagged, the block of tag storage for its
+ * tags must be reserved, and any data in that block must be migrated away. A good policy makes such migrations rare.
  *
- * <p>A policy chooses from the free lists of its {@link PolicyMemory}, which this base class keeps up to date by
- * hooking the model kernel's page allocator. Before a page can be tagged, any data in its tag storage must be migrated
- * away. A good policy makes such migrations rare.
+ * <p>A policy chooses from the free lists of its {@link PolicyMemory}. This base class keeps the lists up to date by
+ * hooking the model kernel's page allocator.
  *
  * <p>To use a policy, boot one model kernel with {@link #kernelCode}, and then call {@link #chooseFrame} before each
  * allocation.
@@ -67,13 +67,13 @@ abstract class Policy {
 
     /**
      * Whether the policy lets a tagged page be allocated in a frame of tag storage. Such a frame has no storage for its
-     * own tags, so the specification forbids that.
+     * own tags. So the specification forbids this, and a policy that allows it is expected to fail the checks.
      */
     public boolean allowsTaggedPageInStorage() {
         return false;
     }
 
-    /** Whether tag storage has a free list of its own. */
+    /** Whether tag storage has a free list of its own, instead of sharing the CMA list. */
     protected abstract boolean hasSeparateStorageList();
 
     /** Chooses the frame for a page, without allocating it. {@code tagged} says whether its VMA is PROT_MTE. */
@@ -84,15 +84,15 @@ abstract class Policy {
      * also updates this policy's free lists. Booting with it attaches the policy to that kernel.
      */
     public Paths kernelCode() {
-        return Paths.REFERENCE.with(PageAlloc.class, k -> {
-            kernel = k;
-            return new TrackingAllocator(k);
+        return Paths.REFERENCE.with(PageAlloc.class, bootingKernel -> {
+            kernel = bootingKernel;
+            return new TrackingAllocator(bootingKernel);
         });
     }
 
     /** The kernel's page allocator, extended to mirror each allocation and free in the policy's lists. */
     private final class TrackingAllocator extends PageAlloc {
-        /** Null until the policy first looks at the memory. Until then there are no lists to update. */
+        /** The policy's free lists. Null until the first call of {@link Policy#memory()} builds them. */
         private @Nullable PolicyMemory memory;
 
         TrackingAllocator(Core k) {
@@ -139,16 +139,18 @@ abstract class Policy {
     }
 
     /**
-     * Chooses a migration target ({@code alloc_migration_target}). A tagged page prefers a frame that needs no
-     * further migration. An untagged page prefers a frame outside tag storage.
+     * Chooses a migration target ({@code alloc_migration_target}). A tagged page prefers a frame whose block of tag
+     * storage holds no data, since that data would have to migrate too. An untagged page prefers a frame outside tag
+     * storage.
      */
     public Choice chooseMigrationTarget(boolean tagged) {
         PolicyMemory memory = memory();
         if (tagged) {
-            Choice ready = memory.firstFree(memory::canBeTaggedWithoutMigration, listsForTaggedPages());
-            return ready.isRefused() ? chooseFrame(/* tagged= */ true) : ready;
+            Choice withoutMigration = memory.firstFree(memory::canBeTaggedWithoutMigration, listsForTaggedPages());
+            return withoutMigration.isRefused() ? chooseFrame(/* tagged= */ true) : withoutMigration;
         }
         Choice outsideStorage = memory.firstFree(frame -> !memory.isStorage(frame), memory.ordinaryAndCma());
+        // The free frames of tag storage are on their own list or on the CMA list, depending on the policy.
         return outsideStorage.isRefused()
                 ? memory.firstFree(ANY_FRAME, memory.storage(), memory.cma())
                 : outsideStorage;

@@ -8,15 +8,18 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /**
- * Results of every workload under every allocation policy for dynamic tag storage.
+ * The results of running every {@link Workload} (a simulated mix of programs) under every page allocation policy. The
+ * policies are proposals for dynamic tag storage, where the memory for MTE tags may hold data while no tags need it.
  *
- * @param rows ordered by workload, then by policy
+ * @param size the size of the machine and the length of each run
+ * @param seed the seed of the programs' random choices
+ * @param rows one row for each run, ordered by workload, then by policy
  */
 public record PolicyComparison(WorkloadSize size, long seed, List<PolicyMeasurement> rows) {
 
     /**
-     * Runs all combinations in sequence, unless stopped. The listener gets each finished workload, with the results so
-     * far.
+     * Runs every workload under every policy. After each workload, the listener gets that workload and the results so
+     * far. If {@code stop} asks to stop, returns the runs that have finished.
      */
     public static PolicyComparison runAll(
             WorkloadSize size,
@@ -25,28 +28,28 @@ public record PolicyComparison(WorkloadSize size, long seed, List<PolicyMeasurem
             Stop stop,
             BiConsumer<Workload, PolicyComparison> listener) {
         List<PolicyMeasurement> rows = new ArrayList<>();
-        int totalRuns = runs();
+        int totalRuns = totalRuns();
         for (Workload workload : Workload.values()) {
-            for (Supplier<Policy> policy : Policies.ALL) {
+            for (Supplier<Policy> policyFactory : Policies.ALL) {
                 if (stop.shouldStop()) {
                     return new PolicyComparison(size, seed, List.copyOf(rows));
                 }
-                Policy instance = policy.get();
-                progress.at(workload.text() + " under " + instance.name(), rows.size(), totalRuns);
-                rows.add(new WorkloadPrograms(instance, workload, size, seed).run());
+                Policy policy = policyFactory.get();
+                progress.at(workload.text() + " under " + policy.name(), rows.size(), totalRuns);
+                rows.add(new WorkloadPrograms(policy, workload, size, seed).run());
             }
             listener.accept(workload, new PolicyComparison(size, seed, List.copyOf(rows)));
         }
         return new PolicyComparison(size, seed, List.copyOf(rows));
     }
 
-    private static int runs() {
+    private static int totalRuns() {
         return Workload.values().length * Policies.ALL.size();
     }
 
     /** Whether every workload was run under every policy. */
     public boolean isComplete() {
-        return rows.size() == runs();
+        return rows.size() == totalRuns();
     }
 
     /** The rows of a workload. */

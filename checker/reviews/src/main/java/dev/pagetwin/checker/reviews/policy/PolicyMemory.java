@@ -6,15 +6,19 @@ import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.spec.id.PfnNo;
 
 /**
- * The model kernel's memory as an allocation {@link Policy} sees it: three free lists, and the state of tag storage,
- * which is the memory for MTE tags.
+ * The model kernel's memory as a page allocation {@link Policy} sees it: three free lists, and the state of tag
+ * storage, which is the memory for MTE tags. The frames are laid out like this:
  *
- * <p>The lists hold ordinary memory, CMA (the contiguous memory allocator's area, which takes only movable pages), and
- * tag storage. The last quarter of the data frames is CMA that is not tag storage, here called <em>ordinary CMA</em>.
+ * <pre>
+ * | ordinary memory (3/4) | CMA (1/4) | tag storage |
+ * |------------ data frames ----------|
+ * </pre>
  *
- * <p>Tag storage is divided into <em>blocks</em>, each named by its first frame. A block holds the tags of a fixed
- * range of <em>data frames</em>, the frames outside tag storage. Before a page can be tagged, its block must be
- * reserved, and any data in that block must be migrated away.
+ * <p>Each of the three parts has a free list, but a policy may choose to put tag storage on the CMA list instead.
+ *
+ * <p>Tag storage is divided into <em>blocks</em>, each named by its first frame. A block stores the tags of a fixed
+ * range of data frames. While no tags need a block, its frames may be allocated for data. So before a page can be
+ * tagged, its block must be reserved, and any data in that block must be migrated away.
  */
 final class PolicyMemory {
     /** A filter on candidate frames. */
@@ -33,7 +37,7 @@ final class PolicyMemory {
     /** The free frames that are neither tag storage nor CMA. */
     private final FreeList ordinary;
 
-    /** The free frames of ordinary CMA, and also the free frames of tag storage unless they have their own list. */
+    /** The free frames of CMA, and also the free frames of tag storage unless they have their own list. */
     private final FreeList cma;
 
     /** The free frames of tag storage, if {@link #hasSeparateStorageList}; otherwise empty. */
@@ -103,28 +107,32 @@ final class PolicyMemory {
         return kernel.storage.isStorage(frame);
     }
 
-    /** Whether a frame, which must not be tag storage, lies in ordinary CMA. */
+    /** Whether a data frame lies in CMA. */
     private boolean isCma(@PfnNo int frame) {
-        return cmaStart(kernel) <= frame;
+        return cmaStart() <= frame;
     }
 
-    /** The first frame of ordinary CMA. The data frames come first in the machine, and the tag storage follows them. */
-    private static int cmaStart(Core k) {
-        int dataFrames = k.geometry.regions().stream()
+    /** The first frame of CMA, which is the last quarter of the data frames. */
+    private int cmaStart() {
+        int dataFrames = kernel.geometry.regions().stream()
                 .mapToInt(region -> region.memPages())
                 .sum();
         int cmaFrames = dataFrames / 4;
         return dataFrames - cmaFrames;
     }
 
-    /** Whether a listed frame can be allocated: it neither holds tags nor is being emptied to hold tags. */
+    /**
+     * Whether a free frame can be allocated. A frame of tag storage stays on its free list while its block holds tags,
+     * or is being emptied for tags, but it cannot be allocated then.
+     */
     boolean isAvailable(@PfnNo int frame) {
         return !kernel.pages.unavailableForData(frame);
     }
 
     /**
-     * The first available frame that passes the filter, trying the lists in order. The result counts as one frame
-     * scanned, however many frames were skipped.
+     * The first available frame that passes the filter, trying the lists in order; {@link Choice#REFUSED} if there is
+     * none. The filter stands for a separate free list with only such frames, so skipped frames do not count as
+     * scanned.
      */
     Choice firstFree(FrameFilter filter, FreeList... lists) {
         for (FreeList list : lists) {
@@ -169,8 +177,8 @@ final class PolicyMemory {
         if (isStorage(frame)) {
             return kernel.storage.blockAround(frame);
         }
-        // With no block to start after, nextBlock returns the frame's first block.
-        return kernel.storage.nextBlock(frame, Ids.NO_PFN);
+        // nextBlock iterates over the blocks for a page's tags, and NO_PFN asks for the first.
+        return kernel.storage.nextBlock(frame, /* after= */ Ids.NO_PFN);
     }
 
     /** Whether the block is in use for tags, which means that at least one page has reserved it. */

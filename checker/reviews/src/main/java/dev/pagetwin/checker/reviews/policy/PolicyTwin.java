@@ -11,8 +11,9 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 
 /**
- * Runs the steps of a workload on the specification and an implementation in lockstep, and samples after each step how
- * the tag storage is used. A difference between the two ends the run with a {@link DivergedException}.
+ * Runs the steps of a simulated workload on the specification and the implementation in lockstep. After each step it
+ * records how the tag storage (the memory for MTE tags) is used, so that page allocation policies can be compared. A
+ * difference between the two models ends the run with a {@link DivergedException}.
  */
 final class PolicyTwin {
     private final Twin twin;

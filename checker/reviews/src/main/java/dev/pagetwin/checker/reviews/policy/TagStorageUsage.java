@@ -9,20 +9,28 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Measures how a run uses the frames of tag storage, the memory for MTE tags. {@link PolicyTwin} samples every such
- * frame after each step.
+ * Measures how a run uses <em>tag storage</em>, the memory for MTE tags, which the kernel may lend out for data. Tag
+ * storage is divided into blocks, and each block stores the tags of a fixed range of data pages.
  *
- * <p>An allocated frame holds data. A frame that is not allocated belongs to a block, which stores the tags of certain
- * data pages. The frame holds tags if one of those pages is tagged or has reserved the block. Otherwise the frame is
- * <em>idle</em>.
+ * <p>After each step, {@link #sample} puts every frame of tag storage into one of three groups:
+ *
+ * <ul>
+ *   <li>The frame holds data, if it is allocated.
+ *   <li>The frame holds tags, if a data page uses the frame's block for its tags.
+ *   <li>Otherwise the frame is <em>idle</em>. An idle frame may still be unavailable for data, for example if the
+ *       kernel has set all tag storage aside at boot.
+ * </ul>
  */
 final class TagStorageUsage {
     /** The data pages whose tags each block holds. A block is named by its first frame. */
     private final Map<Pfn, List<Pfn>> dataPagesByBlock = new LinkedHashMap<>();
 
     private final List<Pfn> storageFrames;
-    // One sample is one frame after one step.
+
+    /** The number of samples so far. One sample is one frame after one step. */
     private long samples;
+
+    // The samples in which the frame held data, held tags, or was idle and unavailable for data.
     private long dataSamples;
     private long tagSamples;
     private long unavailableSamples;
@@ -34,6 +42,7 @@ final class TagStorageUsage {
                 .filter(frame -> boot.blockAround(frame) != null)
                 .toList();
         for (Pfn page : bounds.pfns()) {
+            // region() is null for a page that is not a data page.
             boolean canBeTagged = boot.region(page) != null;
             if (canBeTagged) {
                 dataPagesByBlock
@@ -43,7 +52,9 @@ final class TagStorageUsage {
         }
     }
 
+    /** Counts what each frame of tag storage holds in this state. */
     void sample(Machine m) {
+        // A cache, because the frames of a block all have the same answer.
         Map<Pfn, Boolean> holdsTagsByBlock = new LinkedHashMap<>();
         for (Pfn frame : storageFrames) {
             samples++;
@@ -61,6 +72,10 @@ final class TagStorageUsage {
         }
     }
 
+    /**
+     * Whether a data page uses the block for its tags. Such a page has normally reserved the block. But if all tag
+     * storage was set aside at boot, a tagged page has its storage without a reservation.
+     */
     private boolean holdsTags(Machine m, Pfn block) {
         return dataPagesByBlock.getOrDefault(block, List.of()).stream()
                 .anyMatch(page -> m.page(page).reserved() || (m.page(page).tagged() && m.hasStorage(page)));

@@ -3,13 +3,16 @@ package dev.pagetwin.checker.reviews.policy;
 import java.util.Locale;
 
 /**
- * A synthetic workload of eight processes, each with one mapping, part of which may be PROT_MTE. They start in turn and
- * fault in their working sets. At each tick a random process discards a page, pins one (briefly or long-term), writes
- * to one, or exits. The process that replaces an exited process faults in two pages per tick. There is no swap, sharing
- * or reclaim.
+ * A simulated mix of eight programs, on which page allocation policies for MTE are compared. Each program is a process
+ * with one mapping, its working set, part of which may be PROT_MTE. There is no swap, sharing or reclaim.
+ *
+ * <p>First the programs start in turn, and fault in their working sets. Then time passes in <em>ticks</em>. In each
+ * tick a random program discards a page, pins a page, exits, or writes to a page. The workload gives the probability of
+ * the first three in percent; all other ticks write. A program that has exited restarts, and faults in two pages per
+ * tick.
  */
 public enum Workload {
-    /** The first and the last process tag half of their pages. */
+    /** The first and the last program tag half of their pages. */
     SERVICES(
             "few secure services, half tagged from boot: the first and the last to begin",
             /* fill= */ 1.00,
@@ -21,7 +24,7 @@ public enum Workload {
             return program == 0 || program == WorkloadSize.PROGRAMS - 1 ? 0.5 : 0;
         }
     },
-    /** One process after another enables PROT_MTE on half of its existing pages. */
+    /** One program after another enables PROT_MTE on half of its existing pages. */
     ADOPTION(
             "gradual adoption: one program after the other asks for PROT_MTE",
             /* fill= */ 1.00,
@@ -47,7 +50,7 @@ public enum Workload {
             return 1;
         }
     },
-    /** One process in four tags half of its pages. Processes are short-lived and memory is overcommitted. */
+    /** One program in four tags half of its pages. Programs exit often, and memory is overcommitted. */
     CHURN(
             "heavy churn: one program in four half tagged, short lives, memory runs short",
             /* fill= */ 1.10,
@@ -62,7 +65,7 @@ public enum Workload {
 
     private final String description;
 
-    /** The sum of all working sets, as a multiple of the memory that can hold them. */
+    /** The sum of all working sets, divided by the usable memory. Above 1, memory is overcommitted. */
     private final double fill;
 
     private final int discardPercent;
@@ -88,18 +91,22 @@ public enum Workload {
     }
 
     /**
-     * The fraction of a process's mapping that is PROT_MTE, counted from its start. {@code time} runs from 0 at the
-     * start of the workload to 1 at its end.
+     * The fraction of a program's mapping that is PROT_MTE. That part is at the start of the mapping.
+     *
+     * @param program the program's number, from 0
+     * @param time the part of the run that has passed, from 0 to 1
      */
     abstract double taggedFraction(int program, double time);
 
-    /** A process's working set in pages. */
+    /** A program's working set in pages. */
     public int workingSetPages(int program, WorkloadSize size) {
-        // Tagged pages cannot live in tag storage. So if all pages are tagged, only the data pages are usable.
+        // The machine consists of data pages and tag storage, the memory for their tags. Tag storage can be lent to
+        // untagged pages only. So if all pages are tagged, only the data pages are usable.
         int usablePages = this == EVERYTHING ? size.dataPages() : size.totalPages();
-        int together = (int) Math.round(fill * usablePages);
+        int pagesOfAllPrograms = (int) Math.round(fill * usablePages);
         // Divide the total evenly. The first programs get one page each of the remainder.
-        return together / WorkloadSize.PROGRAMS + (program < together % WorkloadSize.PROGRAMS ? 1 : 0);
+        int remainder = pagesOfAllPrograms % WorkloadSize.PROGRAMS;
+        return pagesOfAllPrograms / WorkloadSize.PROGRAMS + (program < remainder ? 1 : 0);
     }
 
     /** The percentage of ticks that discard a page. */

@@ -24,9 +24,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Performs what a process of {@link WorkloadPrograms} does to a single page: write to it, discard it or pin it. Each
- * action becomes model operations, which a {@link PolicyTwin} checks against the specification. This class also counts
- * the allocations and faults that the writes cause.
+ * Performs what a simulated process of {@link WorkloadPrograms} does to a single page: write to it, discard it or pin
+ * it. Each of these takes one or more steps of the model, which a {@link PolicyTwin} checks against the specification.
+ * This class also counts the allocations and faults that the writes cause.
  *
  * <p><em>Tag storage</em> is the memory in which hardware keeps the MTE tags of other pages. The kernel may lend it out
  * for data, and must then migrate that data away when a tagged page needs the storage. Until then, the PTE of the
@@ -58,8 +58,8 @@ final class WorkloadPageActions {
     /** The processes that were killed because a fault could not get tag storage for its page. */
     private long killedProcesses;
 
-    /** A short-term pin and the tick at which it is released. */
-    private record ShortPin(MmId mm, Va va, int tick) {}
+    /** A short-term pin. Time passes in ticks, and the pin lasts until {@code releaseTick}. */
+    private record ShortPin(MmId mm, Va va, int releaseTick) {}
 
     /** How a write ends. */
     enum WriteResult {
@@ -81,17 +81,19 @@ final class WorkloadPageActions {
         boolean tagged = machine().mm(mm).vmas().at(va).mte();
         boolean needsPage = !machine().mm(mm).ptes().has(va);
         if (needsPage) {
-            if (!tryAllocate(mm, va, tagged)) {
+            boolean gotFrame = tryAllocate(mm, va, tagged);
+            if (!gotFrame) {
                 return WriteResult.ABANDONED;
             }
-            // The write fault is the whole access, unless the page is tagged and may still need tag storage.
+            // For an untagged page, the write fault completes the write. A tagged page may still need tag storage.
             if (!tagged) {
                 return WriteResult.WRITTEN;
             }
         }
         for (int i = 0; i < MAX_FAULTS_PER_ACCESS && waitsForStorage(mm, va); i++) {
             storageFaults++;
-            if (faults.handle(mm, va) == FaultOutcome.SIGNAL) {
+            FaultOutcome outcome = faults.handle(mm, va);
+            if (outcome == FaultOutcome.SIGNAL) {
                 killedProcesses++;
                 return WriteResult.KILLED;
             }
@@ -109,12 +111,13 @@ final class WorkloadPageActions {
         return WriteResult.WRITTEN;
     }
 
-    /** Takes a write fault with the frame that the policy chooses. Returns whether it got one. */
+    /** Takes a write fault with the frame that the policy chooses. Returns whether the fault has mapped a page. */
     private boolean tryAllocate(MmId mm, Va va, boolean tagged) {
         Choice choice = policy.chooseFrame(tagged);
         maxFramesScanned = Math.max(maxFramesScanned, choice.framesScanned());
         taggedAllocations += tagged ? 1 : 0;
         untaggedAllocations += tagged ? 0 : 1;
+        // The frame is null if the policy has found none, and the fault then fails.
         Result result = twin.step(new Fault(mm, va, /* write= */ true, PolicyDesign.frame(choice)));
         if (result instanceof Result.Ok) {
             return true;
@@ -135,14 +138,17 @@ final class WorkloadPageActions {
             return;
         }
         twin.stepMustSucceed(new Madvise(mm, va, /* len= */ 1, Advice.DONTNEED));
+        // Madvise only begins the system call. Zap steps clear the PTEs, until no call is in progress.
         while (machine().mm(mm).call() != null) {
             twin.stepMustSucceed(new Zap(mm));
         }
     }
 
     /**
-     * Pins a page if it is mapped writable and not yet pinned. A page in tag storage may not be pinned for long, so it
-     * is first migrated out, as for {@code FOLL_LONGTERM}.
+     * Pins a page if it is mapped writable and not yet pinned. A long-term pin ({@code FOLL_LONGTERM}) is not allowed
+     * in tag storage, so such a page is migrated out first.
+     *
+     * @param releaseTick the tick at which a short-term pin ends. A long-term pin lasts until the process exits
      */
     void pin(MmId mm, Va va, boolean longTerm, int releaseTick) {
         Pte.Present entry = machine().mm(mm).present(va);
@@ -157,9 +163,13 @@ final class WorkloadPageActions {
             return;
         }
         Result result = twin.step(new Pin(mm, va, /* write= */ true));
-        if (isRefusedAsTagStorage(result) && faults.migrateOutOfFrame(entry.page())) {
-            Pte.@Nullable Present migrated = machine().mm(mm).present(va);
-            if (migrated != null && migrated.prot() == Prot.RW) {
+        if (!isRefusedAsTagStorage(result)) {
+            return;
+        }
+        boolean moved = faults.migrateOutOfFrame(entry.page());
+        if (moved) {
+            Pte.@Nullable Present newEntry = machine().mm(mm).present(va);
+            if (newEntry != null && newEntry.prot() == Prot.RW) {
                 twin.step(new Pin(mm, va, /* write= */ true));
             }
         }
@@ -169,9 +179,10 @@ final class WorkloadPageActions {
         return result.equals(new Result.Rejected(Rejection.TAG_STORAGE));
     }
 
+    /** Releases the short-term pins that have expired by this tick. */
     void releaseDuePins(int tick) {
         for (ShortPin pin : List.copyOf(shortPins)) {
-            if (pin.tick() <= tick) {
+            if (pin.releaseTick() <= tick) {
                 twin.stepMustSucceed(new Unpin(pin.mm(), pin.va()));
                 shortPins.remove(pin);
             }

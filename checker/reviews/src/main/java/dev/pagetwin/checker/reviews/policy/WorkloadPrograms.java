@@ -21,16 +21,17 @@ import java.util.Random;
 
 /**
  * Simulates the processes of one {@link Workload} under one allocation {@link Policy}, and measures how the policy uses
- * tag storage. Each action of a process becomes model operations, which a {@link PolicyTwin} checks against the
+ * tag storage. Whatever a process does is run as steps of the model, which a {@link PolicyTwin} checks against the
  * specification.
  *
  * <p><em>Tag storage</em> is the memory in which hardware keeps the MTE tags of other pages. The kernel may lend it out
  * for data, and must then migrate that data away when a tagged page needs the storage. A policy decides which frame
  * each new page gets.
  *
- * <p>A <em>program</em> is one of the workload's numbered roles; when its process exits, a new process takes the role
- * over. First each program faults in its whole working set. Then time passes in <em>ticks</em>. In each tick, restarted
- * programs grow a little, and one random program writes to a page, discards a page, pins a page or exits.
+ * <p>A workload has a fixed number of <em>programs</em>. Each runs as one process, and restarts as a new process after
+ * an exit. First each program faults in its whole working set. Then time passes in <em>ticks</em>. In each tick,
+ * restarted programs fault in a few more pages, and one random program writes to a page, discards a page, pins a page
+ * or exits.
  *
  * <p>The random choices do not depend on the policy, so all policies see the same actions unless a signal kills a
  * process.
@@ -42,7 +43,7 @@ final class WorkloadPrograms {
     /** Pages that a restarted process faults in per tick. */
     private static final int PAGES_PER_TICK = 2;
 
-    /** The longest short pin, in ticks. */
+    /** The maximum duration of a short-term pin, in ticks. */
     private static final int PIN_TICKS = 8;
 
     /** One in this many pins is long-term. */
@@ -55,7 +56,7 @@ final class WorkloadPrograms {
 
     private final Random random;
 
-    /** Runs each operation on both the specification and the implementation. */
+    /** Runs each step on both the specification and the implementation. */
     private final PolicyTwin twin;
 
     /** Plays the kernel in a fault on a page that lacks tag storage, and migrates pages. */
@@ -70,7 +71,7 @@ final class WorkloadPrograms {
     private boolean storageEvacuated;
 
     /** The pages that were already mapped when their VMA became PROT_MTE. */
-    private long becameTagged;
+    private long pagesTaggedByMprotect;
 
     WorkloadPrograms(Policy policy, Workload workload, WorkloadSize size, long seed) {
         this.policy = policy;
@@ -78,7 +79,8 @@ final class WorkloadPrograms {
         this.size = size;
         // Each pair of a seed and a workload gets its own random sequence.
         random = new Random(seed * Workload.values().length + workload.ordinal());
-        // PolicyDesign turns the policy into the allocator code that the model's kernel runs.
+        // PolicyDesign is the implementation with this policy in its page allocator. Its claim() says when tag storage
+        // is reserved for tags: on demand, at the first PROT_MTE VMA, or at boot.
         PolicyDesign design = new PolicyDesign(policy);
         twin = new PolicyTwin(size.bounds(design.claim()), design);
         faults = new FaultHandler(twin, tagged -> PolicyDesign.frame(policy.chooseMigrationTarget(tagged)));
@@ -101,13 +103,13 @@ final class WorkloadPrograms {
             divergence = e.divergence();
             divergingStep = OpText.of(e.op());
         }
-        // How the frames of tag storage were used during the run.
         TagStorageUsage usage = twin.usage();
-        long taggedPages = pageActions.taggedAllocations() - pageActions.failedTaggedAllocations() + becameTagged;
+        long pagesAllocatedTagged = pageActions.taggedAllocations() - pageActions.failedTaggedAllocations();
+        long taggedPages = pagesAllocatedTagged + pagesTaggedByMprotect;
         return new PolicyMeasurement(
                 policy.name(),
                 policy.description(),
-                policy.allowsTaggedPageInStorage(),
+                /* isExpectedToFail= */ policy.allowsTaggedPageInStorage(),
                 workload,
                 twin.steps(),
                 usage.idleFraction(),
@@ -122,7 +124,7 @@ final class WorkloadPrograms {
                 pageActions.maxFramesScanned(),
                 faults.maxClaimAttempts(),
                 pageActions.storageFaults(),
-                pageActions.killedProcesses(),
+                /* signals= */ pageActions.killedProcesses(),
                 divergence,
                 divergingStep);
     }
@@ -155,19 +157,20 @@ final class WorkloadPrograms {
         // Every value is drawn in every tick, needed or not, so that all policies see the same random sequence.
         int program = random.nextInt(WorkloadSize.PROGRAMS);
         Va va = Va.of(random.nextInt(workingSetPages(program)));
-        int percentile = random.nextInt(100);
+        int roll = random.nextInt(100);
         int releaseTick = 1 + tick + random.nextInt(PIN_TICKS);
         boolean longTerm = random.nextInt(ONE_LONG_PIN_IN) == 0;
         MmId mm = processOf(program);
+        // Each action gets its share of the rolls 0 to 99: first exit, then discard, then pin. The rest are writes.
         int exitsBelow = workload.exitPercent();
         int discardsBelow = exitsBelow + workload.discardPercent();
         int pinsBelow = discardsBelow + workload.pinPercent();
-        if (percentile < exitsBelow) {
+        if (roll < exitsBelow) {
             exit(mm);
             start(program, time);
-        } else if (percentile < discardsBelow) {
+        } else if (roll < discardsBelow) {
             pageActions.discard(mm, va);
-        } else if (percentile < pinsBelow) {
+        } else if (roll < pinsBelow) {
             pageActions.pin(mm, va, longTerm, releaseTick);
         } else {
             write(program, va);
@@ -228,18 +231,24 @@ final class WorkloadPrograms {
     private void enableMteIfDue(int program, double time) {
         MmId mm = processOf(program);
         int tagged = taggedPages(program, time);
-        // Nothing is to be done if no page should be tagged, or if the last page that should be is PROT_MTE already.
-        if (tagged == 0 || machine().mm(mm).vmas().at(Va.of(tagged - 1)).mte()) {
+        if (tagged == 0) {
+            return;
+        }
+        Va lastTaggedPage = Va.of(tagged - 1);
+        boolean isEnabledAlready = machine().mm(mm).vmas().at(lastTaggedPage).mte();
+        if (isEnabledAlready) {
             return;
         }
         // Count the populated pages in the range that is about to become PROT_MTE.
-        becameTagged += machine().mm(mm).ptes().keys().stream()
+        pagesTaggedByMprotect += machine().mm(mm).ptes().keys().stream()
                 .filter(va -> va.index() < tagged)
                 .count();
         twin.stepMustSucceed(new Mprotect(mm, Va.of(0), tagged, Prot.RW, /* mte= */ true));
+        // Mprotect only begins the system call. The process is Protecting until all its PTEs in the range are changed.
         while (machine().mm(mm).call() instanceof Protecting) {
+            Result change = twin.step(new Mprotect.ChangePte(mm));
             // If the next PTE cannot be changed yet, the tags of its page must be cleared first.
-            if (!(twin.step(new Mprotect.ChangePte(mm)) instanceof Result.Ok)) {
+            if (!(change instanceof Result.Ok)) {
                 twin.stepMustSucceed(new Mprotect.ClearTags(mm));
             }
         }
@@ -247,8 +256,8 @@ final class WorkloadPrograms {
     }
 
     /**
-     * Migrates all data pages out of tag storage, once. Only for a policy that reserves all tag storage for tags as
-     * soon as any VMA is PROT_MTE.
+     * Migrates all data pages out of tag storage when the first VMA becomes PROT_MTE. Does nothing unless the policy
+     * reserves all tag storage at that moment ({@code Claim.WHEN_TAGGED}).
      */
     private void evacuateForFirstMteVma() {
         if (storageEvacuated || machine().bounds().profile().claim() != Claim.WHEN_TAGGED) {

@@ -7,19 +7,21 @@ import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
 
 /**
- * The memory size and duration of a workload.
+ * The size of the machine and the length of the run, for a simulated mix of programs on which page allocation policies
+ * are compared. The machine has data pages and <em>tag storage</em>, the pages for the MTE tags of those data pages.
  *
- * @param dataPages data pages, 32 to 768
- * @param ratio data pages per tag storage page, 4 to 32; hardware uses 32, less gives as many blocks in a smaller model
- * @param pagesPerBlock tag storage pages per block, 1 to 4
- * @param ticks random process actions after start-up, 1 to 100,000
+ * @param dataPages the number of data pages, 32 to 768
+ * @param ratio the number of data pages whose tags fit in one page of tag storage, 4 to 32. Hardware has 32. A lower
+ *     ratio lets a small machine have many pages of tag storage
+ * @param pagesPerBlock the pages in a block, the unit in which tag storage is reserved; 1 to 4
+ * @param ticks the length of the run, 1 to 100,000. In each tick, one program does one random thing
  */
 public record WorkloadSize(int dataPages, int ratio, int pagesPerBlock, int ticks) {
     /** The default; it runs in tens of seconds. */
     public static final WorkloadSize DEFAULT =
             new WorkloadSize(/* dataPages= */ 128, /* ratio= */ 8, /* pagesPerBlock= */ 1, /* ticks= */ 150);
 
-    /** The number of processes, excluding their parent, which maps no memory. */
+    /** The number of programs. Each runs as one process. */
     public static final int PROGRAMS = 8;
 
     private static final int MIN_PAGES = 32;
@@ -42,10 +44,12 @@ public record WorkloadSize(int dataPages, int ratio, int pagesPerBlock, int tick
         }
     }
 
-    /** Pages of tag storage. */
+    /** The pages of tag storage: enough whole blocks for the tags of all data pages. */
     public int tagPages() {
         int dataPagesPerBlock = ratio * pagesPerBlock;
-        return (dataPages + dataPagesPerBlock - 1) / dataPagesPerBlock * pagesPerBlock;
+        // Round up.
+        int blocks = (dataPages + dataPagesPerBlock - 1) / dataPagesPerBlock;
+        return blocks * pagesPerBlock;
     }
 
     /** All pages. */
@@ -53,19 +57,30 @@ public record WorkloadSize(int dataPages, int ratio, int pagesPerBlock, int tick
         return dataPages + tagPages();
     }
 
-    /** Pages in each process's VMA. Together the VMAs overcommit memory by about an eighth. */
+    /** The virtual pages of each process. All processes together can map about an eighth more than the machine has. */
     public int vmaPages() {
         return totalPages() * 9 / 8 / PROGRAMS + 1;
     }
 
-    /** The model's dimensions for this size. */
+    /**
+     * The dimensions of the model's machine for this size.
+     *
+     * @param claim when the kernel reserves tag storage for tags, such as on demand or at boot
+     */
     public Bounds bounds(Claim claim) {
         // The data pages start at PFN 0, and the tag storage follows them.
-        Region region = new Region(/* memStart= */ 0, dataPages, dataPages, tagPages(), pagesPerBlock, ratio);
+        Region region = new Region(
+                /* memStart= */ 0,
+                /* memPages= */ dataPages,
+                /* tagStart= */ dataPages,
+                tagPages(),
+                pagesPerBlock,
+                ratio);
+        // One more address space is for the parent process, which forks the programs.
         return new Bounds(
-                        PROGRAMS + 1,
-                        vmaPages(),
-                        totalPages(),
+                        /* mms= */ PROGRAMS + 1,
+                        /* vas= */ vmaPages(),
+                        /* pages= */ totalPages(),
                         /* slots= */ 1,
                         /* granules= */ 1,
                         /* tags= */ 2,

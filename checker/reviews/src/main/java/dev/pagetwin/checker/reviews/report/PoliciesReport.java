@@ -17,47 +17,47 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * The text and JSON of a {@link PolicyComparison}, which runs each page allocation policy for dynamic tag storage on
- * each workload. The text has an introduction, one table for each workload with a row for each policy, a legend and a
- * summary line. {@link PolicyMeasurement} explains the figures. A run passes if the implementation has matched
- * the specification throughout; the figures of other runs are not shown.
+ * Formats a comparison of page allocation policies, as text and as JSON. The policies are proposals for dynamic tag
+ * storage, where <em>tag storage</em> (the memory for MTE tags) may hold data pages while no tags need it. A
+ * <em>policy</em> decides which frame each new page gets. Each policy is run on each <em>workload</em>, a simulated mix
+ * of programs.
  *
- * <p>With <em>dynamic tag storage</em>, the memory for MTE tags may hold data pages while no tags need it. A
- * <em>policy</em> decides which frame each new page gets, and a <em>workload</em> is a simulated mix of programs.
- * {@link #COLUMN_LEGEND} defines the columns of the tables, such as idle, kept and looked.
+ * <p>The text has an introduction, a table for each workload with a row for each policy, a legend and a summary line. A
+ * run passes if the implementation has matched the specification throughout. The tables show only the runs that pass.
  */
 public record PoliciesReport(PolicyComparison comparison) {
     /** The overall result, ignoring policies that are expected to violate the specification. */
     public Verdict verdict() {
         boolean interrupted = !comparison.isComplete();
         boolean foundBug = !comparison.passed();
-        // These runs are simulations. They have no search that could be incomplete.
+        // "complete" is false only for a search that has met a limit, and a simulation does not search.
         return ReviewReport.verdict(interrupted, new Reviewed(foundBug, /* complete= */ true));
     }
 
     /** Describes the machine and the programs. */
     public List<String> introduction() {
-        // Wrap.words() breaks a text into lines. Its first argument is the indentation.
-        return Wrap.words("", modelDescription());
+        return Wrap.words(/* prefix= */ "", modelDescription());
     }
 
     /** The table of one workload. */
     public List<String> lines(Workload workload, Colours colours) {
         List<String> lines = new ArrayList<>(List.of(""));
-        Wrap.words("", workload.text() + ": " + workload.description())
+        Wrap.words(/* prefix= */ "", workload.text() + ": " + workload.description())
                 .forEach(line -> lines.add(colours.strong(line)));
         lines.addAll(table(workload).lines(colours));
         // The table leaves out the runs that do not pass, so say below it why each has failed.
-        comparison.rows(workload).stream()
-                .filter(row -> !row.passed())
-                .forEach(row -> lines.addAll(Wrap.words("", row.policy() + ": " + verdictText(row))));
+        for (PolicyMeasurement row : comparison.rows(workload)) {
+            if (!row.passed()) {
+                lines.addAll(Wrap.words(/* prefix= */ "", row.policy() + ": " + verdictText(row)));
+            }
+        }
         return lines;
     }
 
     /** Explains the columns and the policies. */
     public List<String> legend(Colours colours) {
         List<String> lines = new ArrayList<>(List.of(""));
-        lines.addAll(Wrap.words("", COLUMN_LEGEND));
+        lines.addAll(Wrap.words(/* prefix= */ "", COLUMN_LEGEND));
         lines.add("");
         Table policies = new Table("policy", "description");
         // Every workload has a row for each policy, so the rows of any one workload list all policies.
@@ -66,6 +66,10 @@ public record PoliciesReport(PolicyComparison comparison) {
         return lines;
     }
 
+    /**
+     * The printed explanation of the columns. "Kept" is tag storage that is idle, and yet unavailable for data. To
+     * "claim a block" is to migrate the data out of a piece of tag storage, and reserve that piece for tags.
+     */
     private static final String COLUMN_LEGEND =
             "idle: the share of tag storage, over all steps, that holds neither tags nor data. kept: the part unavailable "
                     + "for data. moved: data pages moved for each page that became tagged, out of tag "
@@ -74,6 +78,10 @@ public record PoliciesReport(PolicyComparison comparison) {
                     + "at. tries: the most tries to claim one block in one fault; - is none. waits: faults that found "
                     + "no tag storage for a page; those that ended in a signal.";
 
+    /**
+     * Describes the machine and the programs. The text begins, for example: "128 data pages, 16 pages of tag storage in
+     * blocks of 1, each page with the tags of 8".
+     */
     String modelDescription() {
         WorkloadSize size = comparison.size();
         return String.format(
@@ -127,6 +135,7 @@ public record PoliciesReport(PolicyComparison comparison) {
         return String.format(Locale.ROOT, "%.1f%%", 100 * share);
     }
 
+    /** "PASS", or how the implementation has differed from the specification, and at which step. */
     static String verdictText(PolicyMeasurement row) {
         Divergence divergence = row.divergence();
         return divergence == null ? "PASS" : divergence.summary() + ", at " + row.divergingStep();

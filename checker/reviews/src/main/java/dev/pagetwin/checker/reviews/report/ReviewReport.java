@@ -20,12 +20,14 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The results of a {@link Review}, which checks reviewers' questions about a kernel patch series on its model, and
- * their text and JSON forms.
+ * The results of a {@link Review}, with their text and JSON forms. A review checks reviewers' questions about a kernel
+ * patch series on a model of that series. A <em>design</em> is such a model, and a <em>preset</em> is a small machine
+ * on which a design is searched. An {@link Answer} is the result of one search: it has a counterexample if a bug was
+ * found, and is complete if all states were covered.
  *
- * @param series the result for each review question, for the series as posted
- * @param proposals for each proposed fix, the result for each question
- * @param alternatives for each alternative design, the result for each preset
+ * @param series the answer to each question, for the series as posted
+ * @param proposals for each fix that was proposed in the review, the answer to each question
+ * @param alternatives for each design that should have no bug at all, the answer for each preset
  * @param interrupted whether the review was interrupted
  */
 public record ReviewReport(
@@ -35,20 +37,21 @@ public record ReviewReport(
         List<List<Answer>> alternatives,
         boolean interrupted) {
     /**
-     * INCONCLUSIVE after an interrupt. Else FAIL if the series or an alternative has a counterexample, and INCONCLUSIVE
-     * if a search met a limit.
+     * The overall verdict, for which the proposals do not count. An interrupted review is INCONCLUSIVE. Otherwise the
+     * verdict is FAIL if any answer has a counterexample, INCONCLUSIVE if any answer is incomplete, and else PASS.
      */
     public Verdict verdict() {
         List<Answer> answers = Stream.concat(
                         series.stream(), alternatives.stream().flatMap(List::stream))
                 .toList();
         boolean foundBug = answers.stream().anyMatch(answer -> answer.counterexample() != null);
-        return verdict(interrupted, new Reviewed(foundBug, answers.stream().allMatch(Answer::isComplete)));
+        boolean complete = answers.stream().allMatch(Answer::isComplete);
+        return verdict(interrupted, new Reviewed(foundBug, complete));
     }
 
     /**
-     * The verdict of any review. An interrupt makes it INCONCLUSIVE even if it has found bugs: a series is expected to
-     * have bugs, and the review's job is to answer all questions.
+     * The verdict rule that all review reports share. An interrupted review is INCONCLUSIVE even if it has found bugs,
+     * because its purpose is to answer every question, and not just to find one bug.
      */
     static Verdict verdict(boolean interrupted, Reviewed evidence) {
         // Gaps is the evidence that something was left untested, which gives INCONCLUSIVE.
@@ -56,7 +59,11 @@ public record ReviewReport(
                 .verdict();
     }
 
-    /** Formats one answer: its verdict, its question or preset, and the size of its counterexample or search. */
+    /**
+     * Formats one answer, such as {@code FAIL  Are the tags back? (9 steps)}.
+     *
+     * @param subject the question, or the name of the preset
+     */
     public static List<String> answerLines(String subject, Answer answer, Colours colours) {
         Counterexample cex = answer.counterexample();
         String reason = answer.incompleteBecause();
@@ -72,16 +79,16 @@ public record ReviewReport(
     }
 
     /**
-     * A footnote that says which answers were obtained with the fixed series instead of the posted series. Empty if all
-     * answers are about the posted series.
+     * A footnote that says which answers are about the fixed series. A search stops at the first bug, so some questions
+     * are checked on the series with its known bugs fixed. Empty if all answers are about the series as posted.
      *
      * @param pass the word by which the report shows a passing answer
      */
     public static List<String> fixedSeriesFootnote(Review review, String pass) {
-        List<Concern> withoutBug = review.concerns().stream()
+        List<Concern> expectedToPass = review.concerns().stream()
                 .filter(concern -> concern.bug() == null)
                 .toList();
-        List<String> presetsOfFixedSeries = withoutBug.stream()
+        List<String> presetsOfFixedSeries = expectedToPass.stream()
                 .filter(concern -> !concern.asPosted())
                 .map(Concern::preset)
                 .distinct()
@@ -90,11 +97,12 @@ public record ReviewReport(
             return List.of();
         }
         // If every passing answer comes from the fixed series, the footnote need not list the presets.
-        boolean noneAsPosted = withoutBug.stream().noneMatch(Concern::asPosted);
+        boolean allFromFixedSeries = expectedToPass.stream().noneMatch(Concern::asPosted);
+        String inPresets = allFromFixedSeries ? "" : " in " + String.join(" and ", presetsOfFixedSeries);
         List<String> lines = new ArrayList<>(List.of(""));
         lines.addAll(Wrap.words(
-                "",
-                "Each " + pass + (noneAsPosted ? "" : " in " + String.join(" and ", presetsOfFixedSeries))
+                /* prefix= */ "",
+                "Each " + pass + inPresets
                         + " was obtained with "
                         + review.fixedSeries().name()
                         + ", the patch series with its bugs fixed, because a search stops at the first bug."));
@@ -121,8 +129,8 @@ public record ReviewReport(
                     + review.postedSeries().name() + " answered";
         }
         List<String> parts = new ArrayList<>();
-        parts.add(failureCount(series));
-        proposals.forEach(answers -> parts.add(failureCount(answers)));
+        parts.add(failureSummary(series));
+        proposals.forEach(answers -> parts.add(failureSummary(answers)));
         for (List<Answer> answers : alternatives) {
             boolean passesAll = answers.stream().allMatch(answer -> verdictOf(answer) == Verdict.PASS);
             parts.add(answers.get(0).design().name() + (passesAll ? " passes all" : " does not pass all"));
@@ -130,7 +138,8 @@ public record ReviewReport(
         return String.join("; ", parts);
     }
 
-    private static String failureCount(List<Answer> answers) {
+    /** Says how many of one design's answers have a counterexample, as in "NAME fails 3 of 13 questions". */
+    private static String failureSummary(List<Answer> answers) {
         long failures = answers.stream()
                 .filter(answer -> answer.counterexample() != null)
                 .count();
@@ -145,15 +154,16 @@ public record ReviewReport(
     /** The report as JSON. */
     public Record json() {
         return new Document(
-                "review",
+                /* command= */ "review",
                 review.name(),
                 verdict().name().toLowerCase(Locale.ROOT),
                 interrupted,
-                review.concerns().stream().map(this::json).toList(),
+                review.concerns().stream().map(this::questionJson).toList(),
                 proposals.stream().flatMap(List::stream).map(AnswerJson::of).toList(),
                 alternatives.stream().flatMap(List::stream).map(AnswerJson::of).toList());
     }
 
+    /** The JSON of the report. The component names are the keys, and {@code others} holds the alternatives. */
     private record Document(
             String command,
             String review,
@@ -163,14 +173,20 @@ public record ReviewReport(
             List<AnswerJson> proposals,
             List<AnswerJson> others) {}
 
-    private QuestionJson json(Concern concern) {
+    private QuestionJson questionJson(Concern concern) {
         Answer answer = series.get(review.concerns().indexOf(concern));
         return new QuestionJson(AnswerJson.of(answer), concern.question(), concern.property());
     }
 
+    /** A question with its answer. {@code property} names the invariant that the question is about. */
     private record QuestionJson(@Json.Inline AnswerJson answer, String question, String property) {}
 
-    /** One answer, with its design, preset and counterexample. */
+    /**
+     * The JSON of one answer.
+     *
+     * @param looked the states visited, or the steps that were replayed or taken at random
+     * @param answer PASS, FAIL or INCONCLUSIVE
+     */
     public record AnswerJson(
             String design,
             String preset,

@@ -18,20 +18,19 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The text and JSON of the review of a Linux patch series, dynamic tag storage, which lets the memory for MTE tags hold
- * data while no tags need it. The review has two parts.
+ * Formats the review of the Linux patch series "dynamic tag storage", as text and as JSON. The series lets <em>tag
+ * storage</em>, the memory for MTE tags, hold data while no tags need it. The review has two parts.
  *
- * <p>The first part is about <em>blocks</em>, the units in which tag storage is reserved. A <em>region</em> is a range
- * of data pages together with the blocks for their tags. Each version of the series has a <em>formula</em> for the
+ * <p>The first part checks arithmetic. A <em>region</em> is a range of data pages together with their tag storage,
+ * which is reserved in <em>blocks</em> of one or more pages. Each version of the series has a <em>formula</em> for the
  * blocks that an allocation must reserve. The review compares the formula's result with the blocks that are really
- * needed; see {@link BlockReservation}. A needed block that is not reserved is <em>missing</em>, and a reserved block
- * that is not needed is <em>surplus</em>.
+ * needed.
  *
  * <p>The second part is about a race. While a page migrates, mprotect may give it tags, although its destination has no
- * tag storage. The model checker tests several ways in which the copy could handle that; see {@link CopyRace}.
+ * tag storage. The model checker tests several ways in which the page copy could handle those tags.
  *
- * @param questions single example allocations, each with a question about it. They are reported in pages
- * @param grid the same comparison for all allocation orders and several block sizes. It is reported in blocks
+ * @param questions a few example allocations, each with a question about it
+ * @param grid a table of allocations of all orders, for several block sizes
  * @param race the result for each way to handle the race
  * @param interrupted whether the review was stopped before its end
  */
@@ -71,6 +70,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
     public List<String> raceLines(Colours colours) {
         List<String> lines = new ArrayList<>(Wrap.words("", CopyRace.QUESTION));
         lines.addAll(raceTable().lines(colours));
+        // The note is about the tags. Version 3 saves them in a table indexed by PFN, as one of the ways above does.
         lines.addAll(Wrap.words(
                 "",
                 "v3 saves them by PFN too, but restores them before it marks the page as having tag storage. "
@@ -86,10 +86,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         return table;
     }
 
-    /**
-     * The size of the search that passed, or the length of the counterexample and the invariants that it
-     * breaks.
-     */
+    /** The number of states searched or, if a bug was found, its number of steps and the invariants that it breaks. */
     private static String evidenceOf(CopyRace row) {
         Counterexample cex = row.answer().counterexample();
         if (cex == null) {
@@ -108,8 +105,9 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
             List<Object> cells = new ArrayList<>(List.of(question.question(), question.neededPages()));
             for (Formula formula : BlockReservation.FORMULAS) {
                 Reserved reserved = question.reserved(formula);
-                int beyond = question.pagesPastEnd(formula);
-                String pastEndNote = beyond == 0 ? "" : ", " + beyond + " past the end";
+                // A formula that reserves too much may run past the end of the region's tag storage.
+                int pagesPastEnd = question.pagesPastEnd(formula);
+                String pastEndNote = pagesPastEnd == 0 ? "" : ", " + pagesPastEnd + " past the end";
                 int pagesPerBlock = question.pagesPerBlock();
                 cells.add(reservationText(reserved, pagesPerBlock, pastEndNote));
             }
@@ -118,7 +116,12 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         return table;
     }
 
-    /** The table of the grid. Consecutive orders with the same outcome share a line. */
+    /**
+     * The table of the grid, counted in blocks. Consecutive orders with the same outcome share a line.
+     *
+     * <p>The outcome can depend on an allocation's <em>position</em>: the page of a block, counted from 0, in which its
+     * tags begin. The column "first tag page" lists the positions for which a line holds.
+     */
     private Table gridTable() {
         Table table = tableWithFormulas("region starts", ">block", ">order", "first tag page");
         for (int i = 0; i < grid.size(); i++) {
@@ -129,14 +132,13 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                 i++;
             }
             int lastOrder = grid.get(i).order();
-            List<Object> cells = new ArrayList<>(List.of(
-                    row.regionStart() == 0 ? "aligned" : row.regionStart() + " pages on",
-                    row.pagesPerBlock(),
-                    firstOrder == lastOrder ? String.valueOf(firstOrder) : firstOrder + "-" + lastOrder,
-                    row.holdsAtEveryPosition() ? "any" : commaSeparated(row.positions()),
-                    row.neededBlocks()));
+            String regionStart = row.regionStart() == 0 ? "aligned" : row.regionStart() + " pages on";
+            String orders = firstOrder == lastOrder ? String.valueOf(firstOrder) : firstOrder + "-" + lastOrder;
+            String positions = row.holdsAtEveryPosition() ? "any" : commaSeparated(row.positions());
+            List<Object> cells =
+                    new ArrayList<>(List.of(regionStart, row.pagesPerBlock(), orders, positions, row.neededBlocks()));
             for (Reserved reserved : row.reserved()) {
-                cells.add(reservationText(reserved, /* blockSize= */ 1, /* pastEndNote= */ ""));
+                cells.add(reservationText(reserved, /* scale= */ 1, /* pastEndNote= */ ""));
             }
             table.row(cells.toArray());
         }
@@ -174,19 +176,19 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
     /**
      * Formats a reservation, such as {@code 4 (-1,+2)}: 4 reserved, 1 needed but missing, and 2 not needed.
      *
-     * @param blockSize the number of pages in a block, to print pages; or 1, to print blocks
+     * @param scale the number of pages in a block, to print pages; or 1, to print blocks
      */
-    private static String reservationText(Reserved reserved, int blockSize, String pastEndNote) {
-        String number = String.valueOf(reserved.blocks() * blockSize);
+    private static String reservationText(Reserved reserved, int scale, String pastEndNote) {
+        String number = String.valueOf(reserved.blocks() * scale);
         if (reserved.isExact()) {
             return number + pastEndNote;
         }
         List<String> errors = new ArrayList<>();
         if (reserved.missing() != 0) {
-            errors.add("-" + reserved.missing() * blockSize);
+            errors.add("-" + reserved.missing() * scale);
         }
         if (reserved.surplus() != 0) {
-            errors.add("+" + reserved.surplus() * blockSize);
+            errors.add("+" + reserved.surplus() * scale);
         }
         return number + " (" + String.join(",", errors) + pastEndNote + ")";
     }
