@@ -12,25 +12,27 @@ import java.util.List;
 import org.apiguardian.api.API;
 
 /**
- * The size of the modelled machine: how many it has of each kind of thing. Counts are at least 1 unless stated
- * otherwise. Things are numbered from 0, and methods such as {@link #pfns} list all ids of one kind.
+ * The size of the modelled machine: its numbers of processes, pages, swap slots and so on. Each number is at least 1
+ * unless stated otherwise. Ids are numbered from 0, and methods such as {@link #pfns} list all ids of one kind.
  *
  * @param mms address spaces, at most 26
  * @param vas virtual pages of each address space, at most {@link Va#MAX}
  * @param pages page frames, at most {@link Pfn#MAX}
  * @param slots swap slots, at most {@link SlotId#MAX}
  * @param granules memory tags per page, at most 4096. A granule is the piece of a page that has one tag
- * @param tags tag values in use, from 0, at most 16
- * @param data data values in use, from 0, at most 16. The model reduces the data of a page to one such number
+ * @param tags how many different tag values are used, at most 16. For example, 2 means the tags 0 and 1
+ * @param data how many different data values are used, at most 16. The model reduces the data of a page to one number
  * @param profile the kernel's configuration, such as when it saves tags and whether its swap device is synchronous
- * @param offsets pages of the shmem file, at most 1024; 0 is no file
- * @param order the largest order of a folio, 0 if every folio is one page. Presets use smaller orders than the kernel,
- *     whose smallest large anonymous folio has order 2
- * @param devices swap devices, at most 29, between which the slots are divided evenly, in order
+ * @param offsets pages of the model's one shmem file, at most 1024; 0 if there is no file
+ * @param order the largest order of a folio, 0 if every folio is one page. To keep machines small, the model allows
+ *     order 1, although the kernel's large anonymous folios begin at order 2
+ * @param devices swap devices, at most 29. Each gets an equal share of consecutive slots: with 4 slots and 2 devices,
+ *     the first device has slots 0 and 1
  * @param cont {@code CONT_PTES}: how many PTEs form a contpte block, which shares one TLB entry. A power of two, or 0
  *     to disable contpte
- * @param regions the regions of dynamic tag storage, each a range of data pages and the pages that hold their tags. The
- *     list is empty if every page has fixed tag storage
+ * @param regions the regions of dynamic tag storage, in which the RAM for tags is lent to data until tags need it. A
+ *     region is a range of data pages, with the pages that hold their tags. The list is empty if every page has fixed
+ *     tag storage
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Bounds(
@@ -63,8 +65,9 @@ public record Bounds(
     private static final int MAX_CONT = 1024;
 
     /**
-     * @throws IllegalArgumentException if a bound is out of range, the devices do not divide the slots, {@code cont} is
-     *     neither 0 nor a power of two, or the regions fail {@link Region#requireApart}
+     * @throws IllegalArgumentException if a bound is out of range, the slots cannot be divided evenly among the
+     *     devices, {@code cont} is neither 0 nor a power of two, or the regions overlap or are otherwise invalid
+     *     ({@link Region#requireApart})
      */
     public Bounds {
         check("mms", mms, MAX_MMS);
@@ -81,7 +84,7 @@ public record Bounds(
             throw new IllegalArgumentException("order=" + order + " is not 0 to " + MAX_ORDER + ", or exceeds pages");
         }
         check("devices", devices, MAX_DEVICES);
-        // Each device must get a whole number of the largest folios, which take 2^order slots each.
+        // A largest folio takes 2^order slots. Each device's number of slots must be a multiple of that.
         if (devices > 1 && slots % (devices << order) != 0) {
             throw new IllegalArgumentException("devices=" + devices + " do not divide slots=" + slots
                     + " evenly, each with room for whole folios of order=" + order);
@@ -158,7 +161,10 @@ public record Bounds(
         return len >= 1 && va.index() + len <= vas;
     }
 
-    /** Whether {@code first} is a multiple of 2^order, and the 2^order numbers from it are all below {@code count}. */
+    /**
+     * Whether a range of 2^order pages or slots from {@code first} is aligned to its size, and fits among {@code count}
+     * pages or slots. With order 1 and count 5, that holds if {@code first} is 0 or 2, but not if it is 1 or 4.
+     */
     public static boolean aligned(int first, int order, int count) {
         int size = 1 << order;
         return (first & (size - 1)) == 0 && first + size <= count;
@@ -205,7 +211,7 @@ public record Bounds(
         return new Bounds(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, devices, cont, value);
     }
 
-    /** The PTEs in a contpte block. If contpte is disabled, returns the pages in the largest folio instead. */
+    /** The number of PTEs in a contpte block. If contpte is disabled, the number of pages in the largest folio. */
     public int contPtes() {
         return cont == 0 ? 1 << order : cont;
     }

@@ -8,7 +8,12 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import org.apiguardian.api.API;
 
-/** Queries on the calls in progress of a {@link Machine}, and the locks that they hold. */
+/**
+ * Queries on the calls in progress, and on the locks that they hold. A {@link Call} is a system call or page fault that
+ * takes several steps of the model. An address space has at most one: {@code mm.call()} returns it, or null.
+ *
+ * <p>{@link Machine}, the state of the modelled kernel, implements this interface.
+ */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public interface CallQueries {
     /** The address spaces that exist. */
@@ -17,7 +22,11 @@ public interface CallQueries {
     /** The address space with this id, which must exist. */
     Mm mm(MmId mm);
 
-    /** @throws IllegalStateException if the process has no call of this kind in progress */
+    /**
+     * The call in progress in this address space, cast to the given kind.
+     *
+     * @throws IllegalStateException if the process has no call of this kind in progress
+     */
     default <C extends Call> C call(MmId mm, Class<C> kind) {
         Call call = mm(mm).call();
         if (!kind.isInstance(call)) {
@@ -26,8 +35,9 @@ public interface CallQueries {
         return kind.cast(call);
     }
 
-    /** Whether the address space is a child that fork has not finished. */
+    /** Whether the address space is the child of a fork that is still in progress. */
     default boolean beingForked(MmId mm) {
+        // universe() lists every possible id. For an id that is not in use, get returns null.
         for (int index = 0; index < mms().universe().size(); index++) {
             Mm other = mms().get(MmId.of(index));
             if (other != null
@@ -39,12 +49,12 @@ public interface CallQueries {
         return false;
     }
 
-    /** Whether a new call or fault of the address space has to wait. */
+    /** Whether {@code mmap_lock} is held. In the model, a new system call or fault must then wait. */
     default boolean mmapLocked(MmId mm) {
         return mm(mm).call() != null || beingForked(mm);
     }
 
-    /** Whether {@code mmap_lock} is held for writing, so that not even swapoff may walk the address space. */
+    /** Whether {@code mmap_lock} is held for writing. Then even a reader, such as swapoff, must wait. */
     default boolean writeLocked(MmId mm) {
         Call call = mm(mm).call();
         return (call != null && call.writeLocked()) || beingForked(mm);
@@ -56,7 +66,7 @@ public interface CallQueries {
         return call != null && call.ptesLocked(va);
     }
 
-    /** Whether a swap fault is about to install the PTE for this page; until then its tags are not visible. */
+    /** Whether a swap fault is about to install a PTE for this page. The process cannot see the page's tags yet. */
     default boolean installs(Pfn page) {
         return mms().any(mm ->
                 mm.call() instanceof Call.Installing fault && fault.page().equals(page));

@@ -19,15 +19,16 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The values that are computed from the model's state, a {@link Machine}, instead of being stored in it: folio
- * membership, map counts, reference counts and swap counts. Since they are computed from the PTEs and calls each time,
- * they cannot get out of step. {@code Machine} is the only implementation; the interface keeps these queries in a file
- * of their own.
+ * Computes the values that the model's state does not store: the folio of a page, map counts, reference counts and swap
+ * counts. They are computed from the PTEs and the other state each time, so they cannot go stale. The state,
+ * {@link Machine}, is the only implementation; the interface keeps these queries in a file of their own.
  *
  * <p>The inherited {@code folios()} maps the head page of each allocated folio to that folio, and {@code mms()} holds
- * the address spaces. A <em>call</em> is a system call or fault that is in progress there. In these maps {@code get}
- * returns null for a missing key, {@code at} requires the key, and {@code sum}, {@code count}, {@code any} and
- * {@code first} look at the values.
+ * the address spaces. In these maps, {@code get} returns null for a missing key, and {@code at} requires the key.
+ * {@code sum}, {@code count} and {@code any} go over the values. {@code first} returns the key of the first value that
+ * matches, or null.
+ *
+ * <p>A <em>call</em> is a system call or page fault that is in progress in an address space.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueries {
@@ -64,7 +65,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return !folios().has(head(page));
     }
 
-    /** {@inheritDoc} For a free page, only that page. */
+    /** The pages of the page's folio. For a free page, only that page. */
     @Override
     default List<Pfn> pagesOf(Pfn page) {
         int head = head(page).index();
@@ -87,7 +88,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return first == null ? null : first.plus(page.index() - head(page).index());
     }
 
-    /** The content mapped by a present PTE; blank for the zero page. */
+    /** The content of the page that the PTE maps. Returns {@link #blank} if the PTE maps the zero page or nothing. */
     default Page mappedContent(MmId mm, Va va) {
         Pte.Present entry = mm(mm).present(va);
         return entry == null ? blank() : page(entry.page());
@@ -100,7 +101,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
 
     /** How many PTEs map the page: what {@code _mapcount} counts. */
     default int mappings(Pfn page) {
-        return mms().sum(mm -> mm.mappings(page, /* order= */ 0));
+        return mms().sum(mm -> mm.mappings(page, /* order= */ 0)); // order 0: only this page, not its folio
     }
 
     /** How many PTEs map a page of the page's folio. */
@@ -127,7 +128,10 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return entries(Pte.Migration.class, e -> e.page().equals(page));
     }
 
-    /** The page that this page's migration entries resolve to: the destination once migrated, else itself. */
+    /**
+     * The page that a migration entry for this page will map. Once migration has moved the folio, that is the matching
+     * page of the destination. Until then it is the page itself.
+     */
     default Pfn migrationTarget(Pfn page) {
         boolean moved = !free(page) && folio(page).moved();
         return moved ? folio(page).destination().plus(page.index() - head(page).index()) : page;
@@ -139,21 +143,24 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     }
 
     /**
-     * The folio's {@code _refcount}: mappings and pins of all its pages, calls in progress, and the references of the
-     * caches and of LRU isolation ({@link #kept}). A pin and a PMD mapping each count once.
+     * The folio's {@code _refcount}. It counts the mappings and pins of all its pages, and the references of calls in
+     * progress, of the caches and of LRU isolation. A pin and a PMD mapping each count once.
      */
     default int references(Pfn page) {
-        int held = kept(page) + mappingsOfFolio(page) - mappingsWithoutRef(page) + pinsOfFolio(page);
+        int byCachesAndIsolation = kept(page);
+        int byMappings = mappingsOfFolio(page) - mappingsWithoutRef(page);
+        int byPins = pinsOfFolio(page);
+        int byCalls = 0;
         for (Pfn subpage : pagesOf(page)) {
-            // holds(): the references of the call in progress in that address space.
-            held += mms().sum(mm -> mm.holds(subpage));
+            byCalls += mms().sum(mm -> mm.holds(subpage));
         }
-        return held;
+        return byCachesAndIsolation + byMappings + byPins + byCalls;
     }
 
     /**
-     * How many of the folio's page mappings hold no reference. A PMD mapping (a <em>leaf</em>) is stored as one PTE for
-     * each page, but holds a single reference, so all its PTEs but one count here.
+     * How many of the folio's PTEs hold no reference. The model stores a PMD mapping as one PTE for each page, plus an
+     * entry in {@code leaves()} at its first address. The mapping holds a single reference. So for a PMD mapping of 4
+     * pages, the result is 3.
      */
     default int mappingsWithoutRef(Pfn page) {
         Pfn head = head(page);
@@ -184,7 +191,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return head == null || first == null ? null : head.plus(slot.index() - first.index());
     }
 
-    /** Whether a swap fault that bypasses the swap cache is reading the slot, which keeps other faults from it. */
+    /** Whether a swap fault is reading the slot, bypassing the swap cache. Other faults on the slot must then wait. */
     default boolean claimed(SlotId slot) {
         return mms().any(mm -> mm.call() instanceof Call.SwappingIn fault && fault.bypass() && readsSlot(fault, slot));
     }
@@ -192,8 +199,8 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     /** Whether the slot belongs to one of the pages of the folio that the fault has read. */
     private boolean readsSlot(Call.SwappingIn fault, SlotId slot) {
         Pfn page = fault.page();
-        // The folio's pages and slots run in parallel. So the slot belongs to the folio if the folio has a page that is
-        // as far from the faulting page as the slot is from the faulting slot.
+        // Consecutive pages of the folio have consecutive slots. For example, the faulting slot + 2 belongs to
+        // the folio if the faulting page + 2 does.
         int distance = slot.index() - fault.slot().index();
         return page != null && pagesOf(page).stream().anyMatch(subpage -> subpage.index() - page.index() == distance);
     }
@@ -212,8 +219,9 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     }
 
     /**
-     * The content that a load from the address must return: what this process last stored there or, for shmem, what any
-     * process did. The state records that in its {@code ghost} maps, which a real kernel does not have.
+     * The content that a load from the address must return. For private memory, that is what this process last stored
+     * there. For shmem, it is what any process last stored. The state records this expected content in its
+     * {@code ghost} maps, which a real kernel does not have.
      */
     default Content stored(MmId id, Va va) {
         Offset offset = offset(id, va);

@@ -23,16 +23,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The whole state of the modelled kernel, as an immutable value. Each {@code with} method returns a changed copy.
- * Reference counts, map counts and swap counts are not stored: {@link Derived} computes them from the PTEs and calls.
+ * Reference counts, map counts and swap counts are not stored: the interface {@link Derived} computes them. It also
+ * supplies {@code head}, {@code pagesOf}, {@code offset} and {@code stored}, which are used here.
  *
- * @param bounds the size
+ * @param bounds the size of the machine: its numbers of pages, swap slots and so on
  * @param mms the address spaces that exist
  * @param file the shmem file
  * @param folios the allocated folios, by their head page; a frame that is in no folio is free
  * @param pages the content of every frame, blank for a free one
  * @param slots every swap slot
  * @param tagStore the saved tags of the slots
- * @param devices the swap devices
+ * @param devices the state of each swap device: on, off or in swapoff
  */
 @API(status = API.Status.EXPERIMENTAL, since = "1.0")
 public record Machine(
@@ -46,18 +47,18 @@ public record Machine(
         IdMap<SwapDeviceId, SwapDeviceState> devices)
         implements Derived {
 
-    /** One empty address space, all memory free, swap on. */
-    public static Machine boot(Bounds b) {
-        IdMap<MmId, Mm> noProcesses = IdMap.empty(b.mmIds());
+    /** The initial state: one empty address space, all memory free, and every swap device on. */
+    public static Machine boot(Bounds bounds) {
+        IdMap<MmId, Mm> noProcesses = IdMap.empty(bounds.mmIds());
         return new Machine(
-                b,
-                noProcesses.with(MmId.of(0), Mm.empty(b.vaIds())),
-                SharedFile.empty(b.offsetIds(), b.granules()),
-                IdMap.empty(b.pfns()),
-                IdMap.filled(b.pfns(), Page.blank(b.granules())),
-                IdMap.filled(b.slotIds(), Slot.FREE),
-                TagStore.empty(b.slotIds()),
-                IdMap.filled(b.deviceIds(), SwapDeviceState.ON));
+                bounds,
+                noProcesses.with(MmId.of(0), Mm.empty(bounds.vaIds())),
+                SharedFile.empty(bounds.offsetIds(), bounds.granules()),
+                /* folios= */ IdMap.empty(bounds.pfns()),
+                /* pages= */ IdMap.filled(bounds.pfns(), Page.blank(bounds.granules())),
+                IdMap.filled(bounds.slotIds(), Slot.FREE),
+                TagStore.empty(bounds.slotIds()),
+                IdMap.filled(bounds.deviceIds(), SwapDeviceState.ON));
     }
 
     /** An untagged page with zero data. */
@@ -95,6 +96,7 @@ public record Machine(
         return new Machine(bounds, mms.without(id), file, folios, pages, slots, tagStore, devices);
     }
 
+    /** Sets the system call or fault that is in progress in the address space; null if there is none. */
     public Machine withCall(MmId id, @Nullable Call call) {
         return withMm(id, mm(id).withCall(call));
     }
@@ -108,13 +110,16 @@ public record Machine(
         return new Machine(bounds, mms, file, folios.with(head(page), folio), pages, slots, tagStore, devices);
     }
 
-    /** Replaces the page's content and keeps its tag storage reservation. */
+    /** Replaces the page's content. Keeps the flag {@code reserved}, which {@link #withStorage} sets. */
     public Machine withPage(Pfn page, Page content) {
-        Page kept = content.withReserved(page(page).reserved());
-        return new Machine(bounds, mms, file, folios, pages.with(page, kept), slots, tagStore, devices);
+        Page updated = content.withReserved(page(page).reserved());
+        return new Machine(bounds, mms, file, folios, pages.with(page, updated), slots, tagStore, devices);
     }
 
-    /** Reserves tag storage for every page of the folio. */
+    /**
+     * Records that each page of the folio has RAM reserved for its tags. This matters only on machines that reserve
+     * such RAM on demand.
+     */
     public Machine withStorage(Pfn page) {
         IdMap<Pfn, Page> reserved = pages;
         for (Pfn subpage : pagesOf(page)) {
@@ -154,13 +159,14 @@ public record Machine(
     }
 
     /**
-     * Updates the expected content (the <em>ghost</em>) of the page at an address: what the process must read there.
+     * Updates the data and tags that a process must read at an address. This expected content is called the
+     * <em>ghost</em>, because only the invariants use it: a real kernel has no such state.
      */
     public Machine withGhost(MmId id, Va va, UnaryOperator<Content> change) {
-        Offset offset = offset(id, va);
-        Content stored = change.apply(stored(id, va));
-        return offset == null
-                ? withMm(id, mm(id).withGhost(mm(id).ghost().with(va, stored)))
-                : withFile(file.withGhost(offset, stored));
+        Offset fileOffset = offset(id, va); // null for private memory
+        Content expected = change.apply(stored(id, va));
+        return fileOffset == null
+                ? withMm(id, mm(id).withGhost(mm(id).ghost().with(va, expected)))
+                : withFile(file.withGhost(fileOffset, expected));
     }
 }

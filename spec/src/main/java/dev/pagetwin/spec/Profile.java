@@ -4,16 +4,16 @@ import dev.pagetwin.spec.id.Cpu;
 import org.apiguardian.api.API;
 
 /**
- * The options in which correct kernels may differ, by their configuration or by their design for keeping tags. A
- * profile enables or disables operations; the invariants stay the same.
+ * The options in which correct kernels may differ: their configuration, their hardware, and their way of saving tags.
+ * A profile decides which steps the modelled kernel can take. The invariants are the same for every profile.
  *
- * @param save where a design saves tags, and so where saving can fail
+ * @param save the step of swap-out that saves a page's tags. Saving needs memory, so that step can fail
  * @param slotCache whether freed slots wait in the per-CPU swap slot cache
- * @param device whether the swap device completes within the call
- * @param scrub whether every zeroed page gets zero tags, as on SPARC, and not only one of a tagged VMA. Disabling ADI
- *     again is not modelled
- * @param claim when memory that can hold tags stops holding data, where tag storage is managed
- * @param cpu the CPU, which matters only with contpte
+ * @param device whether the swap device is synchronous or asynchronous
+ * @param scrub whether zeroing a page always zeroes its tags too, as on SPARC. If false, the tags are zeroed only for a
+ *     page of a tagged VMA. The model leaves out that a SPARC process can switch tagging (ADI) off again
+ * @param claim when the kernel takes back the RAM for tags, on a machine that lends this RAM to data. See {@link Claim}
+ * @param cpu the CPU's features, which matter only with contpte
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Profile(SaveAt save, boolean slotCache, Device device, boolean scrub, Claim claim, Cpu cpu) {
@@ -22,7 +22,7 @@ public record Profile(SaveAt save, boolean slotCache, Device device, boolean scr
         this(save, slotCache, device, scrub, claim, Cpu.DEFAULT);
     }
 
-    /** A profile that claims tag storage on demand. */
+    /** A profile with {@link Claim#ON_DEMAND}. */
     public Profile(SaveAt save, boolean slotCache, Device device, boolean scrub) {
         this(save, slotCache, device, scrub, Claim.ON_DEMAND);
     }
@@ -46,7 +46,7 @@ public record Profile(SaveAt save, boolean slotCache, Device device, boolean scr
         UNMAP
     }
 
-    /** This profile with another claim policy. */
+    /** This profile with another {@link Claim}. */
     public Profile withClaim(Claim value) {
         return new Profile(save, slotCache, device, scrub, value, cpu);
     }
@@ -56,24 +56,29 @@ public record Profile(SaveAt save, boolean slotCache, Device device, boolean scr
         return new Profile(save, slotCache, device, scrub, claim, value);
     }
 
-    /** This profile for a design that saves and zeroes tags in this way. */
+    /** This profile with other values of {@code save} and {@code scrub}. */
     public Profile withTagHandling(SaveAt savesAt, boolean scrubs) {
         return new Profile(savesAt, slotCache, device, scrubs, claim, cpu);
     }
 
-    /** When tag storage stops holding data. */
+    /**
+     * When the kernel takes back tag storage, the RAM in which hardware keeps tags. Until then, some machines lend that
+     * RAM to ordinary data. It is divided into blocks, and data must migrate out of a block before it can hold tags.
+     */
     public enum Claim {
-        /** Per block: from the first page that needs it for tags until the last such page is freed. */
+        /**
+         * A block is taken when the first page needs it for tags. It is lent again when the last such page is freed.
+         */
         ON_DEMAND,
-        /** All blocks, while any VMA is tagged. Data must migrate out of a block before it can hold tags. */
+        /** All blocks are taken for as long as any VMA is tagged. */
         WHEN_TAGGED,
-        /** Always: tag storage is carved out at boot. */
+        /** All blocks are set aside at boot, and never hold data. */
         ALWAYS
     }
 
     /** How a swap device completes a write, and whether a fault may bypass the swap cache. */
     public enum Device {
-        /** Synchronously, as zram does ({@code SWP_SYNCHRONOUS_IO}). */
+        /** Synchronously, as zram does ({@code SWP_SYNCHRONOUS_IO}). A fault may bypass the swap cache. */
         SYNC,
         /** Asynchronously, as a disk does. */
         ASYNC

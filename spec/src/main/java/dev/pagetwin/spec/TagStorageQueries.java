@@ -15,21 +15,22 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Queries on dynamic tag storage: which block holds a page's tags, and which frames hold tags instead of data. A block
- * is identified by its first frame. Its users are the pages whose tags it holds. A block is <em>claimed</em> while a
- * reservation is trying to free it for tags. The state of a block is not stored, but derived:
+ * Queries on <em>tag storage</em>, the RAM in which hardware keeps memory tags. With dynamic tag storage, the kernel
+ * lends that RAM to ordinary data until a page needs it for tags. A {@link Region} is a range of <em>data pages</em>,
+ * together with the frames that hold their tags. Those frames are divided into <em>blocks</em>, and a block is
+ * identified by its first frame.
  *
- * <table>
- * <caption>The states of a block</caption>
- * <tr><th>state</th><th>when</th><th>leaves by</th></tr>
- * <tr><td>free for data</td><td>no user, not claimed, no frame allocated</td><td>allocating one of its frames or a
- * tagged page that needs it, {@code storage.reserve}</td></tr>
- * <tr><td>used for data</td><td>no user, not claimed, some frame allocated</td><td>its frames freed or migrated,
- *     {@code storage.reserve}</td></tr>
- * <tr><td>being claimed</td><td>no user, wanted by the {@code storage.reserve} in
- *     progress</td><td>{@code storage.claim}, {@code storage.fail}</td></tr>
- * <tr><td>holds tags</td><td>some page with reserved storage has its tags here</td><td>the last one freed</td></tr>
- * </table>
+ * <p>A data page must <em>reserve</em> its block before it can have tags, and is then a <em>user</em> of that block.
+ * The state of a block is not stored, but computed from its users and its frames:
+ *
+ * <ul>
+ *   <li>A block without users is lent: each of its frames is free or holds data.
+ *   <li>While a reservation for the block is in progress, the block is <em>claimed</em>. It gets no new data, and its
+ *       old data must migrate away. If the reservation fails, the block is lent again.
+ *   <li>A block with users holds their tags. When its last user is freed, it is lent again.
+ * </ul>
+ *
+ * <p>A kernel may also be configured to stop lending earlier: see {@link #unavailableForData}.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public interface TagStorageQueries {
@@ -39,7 +40,7 @@ public interface TagStorageQueries {
     /** The address spaces that exist. */
     IdMap<MmId, Mm> mms();
 
-    /** The allocations, by first page. */
+    /** The allocated folios, by their head page. */
     IdMap<Pfn, Folio> folios();
 
     /** The content of a frame. */
@@ -56,7 +57,7 @@ public interface TagStorageQueries {
         return !bounds().regions().isEmpty();
     }
 
-    /** The region of a page of data, or null. */
+    /** The region in which this page is a data page, or null. */
     default @Nullable Region region(Pfn page) {
         for (Region region : bounds().regions()) {
             if (region.holds(page.index(), 1)) {
@@ -81,7 +82,7 @@ public interface TagStorageQueries {
         return !managed() || region(page) != null;
     }
 
-    /** Whether the page has tag storage now. If not, any tags it has are saved elsewhere. */
+    /** Whether the page has tag storage now. If not, the kernel must keep the page's tags elsewhere. */
     default boolean hasStorage(Pfn page) {
         // With Claim.ALWAYS, all tag storage is set aside at boot, so no page needs to reserve any.
         boolean carvedOut = bounds().profile().claim() == Claim.ALWAYS && taggable(page);
@@ -89,7 +90,7 @@ public interface TagStorageQueries {
     }
 
     /**
-     * The tag storage block of a data page.
+     * The block that holds the tags of a data page.
      *
      * @throws IllegalStateException if the page is not a data page of a tag storage region
      */
@@ -98,18 +99,20 @@ public interface TagStorageQueries {
         if (region == null) {
             throw new IllegalStateException(page + " has no tag storage");
         }
-        return Pfn.of(region.block(region.tagPage(page.index())));
+        int frameWithTags = region.tagPage(page.index());
+        return Pfn.of(region.block(frameWithTags));
     }
 
-    /** The tag storage blocks of a data folio, in order. */
+    /** The blocks that hold the tags of the page's folio, in order. */
     default List<Pfn> blocks(Pfn page) {
         return pagesOf(page).stream().map(this::block).distinct().toList();
     }
 
-    /** The frames of a block. */
+    /** The frames of a block; empty if no block begins at this frame. */
     default List<Pfn> frames(Pfn block) {
         for (Region region : bounds().regions()) {
-            if (region.stores(block.index()) && region.block(block.index()) == block.index()) {
+            boolean beginsBlock = region.stores(block.index()) && region.block(block.index()) == block.index();
+            if (beginsBlock) {
                 return bounds().pfns().subList(block.index(), block.index() + region.blockPages());
             }
         }
@@ -123,7 +126,7 @@ public interface TagStorageQueries {
                 .toList();
     }
 
-    /** The tag storage reservation in progress, or null. */
+    /** The fault that is reserving tag storage, or null. At most one fault does so at a time. */
     default Call.@Nullable Reserving claim() {
         MmId mm = mms().first(space -> space.call() instanceof Call.Reserving);
         return mm != null && mms().at(mm).call() instanceof Call.Reserving call ? call : null;
@@ -140,7 +143,7 @@ public interface TagStorageQueries {
         return frames(block).stream().allMatch(this::free);
     }
 
-    /** Whether a frame cannot be allocated though it is free: it holds tags, or is about to. */
+    /** Whether the frame must not be allocated even if it is free, because its block is set aside for tags. */
     default boolean unavailableForData(Pfn frame) {
         Pfn block = blockAround(frame);
         if (block == null) {

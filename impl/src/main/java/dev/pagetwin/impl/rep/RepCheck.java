@@ -14,8 +14,9 @@ import dev.pagetwin.spec.id.SwapDeviceState;
 import java.util.Arrays;
 
 /**
- * Checks the representation invariant of the model kernel {@code k}. The kernel stores many facts twice: for example, a
- * page's mapcount must equal the number of PTEs that map the page. The check works in two passes:
+ * Checks that the data structures of the model kernel {@code k} agree with each other. The kernel stores much
+ * information twice: for example, a page's mapcount must equal the number of PTEs that map the page. The check works in
+ * two passes:
  *
  * <ol>
  *   <li>It walks everything that refers to a frame or slot (the shmem file, the system calls and faults in progress,
@@ -29,9 +30,10 @@ import java.util.Arrays;
  *
  * <p>An index is validated before it is used, so that corrupt state cannot crash the check.
  *
- * <p>Each part of the kernel checks its own fields, in a method called {@code malformed} or {@code miscounted}. Such a
- * method returns the description of a problem, or an empty string if there is none. {@code k.cache} is the page cache
- * of the model's one shmem file, and {@code k.mms} holds the address spaces.
+ * <p>{@code k.geometry} gives the size of the machine, {@code k.mms} holds the address spaces, and {@code k.calls} has
+ * the system call or fault in progress in each. {@code k.cache} is the page cache of the model's one shmem file. Such
+ * parts of the kernel check their own fields, in methods called {@code malformed} or {@code miscounted}. These methods
+ * return the description of a problem, or an empty string if there is none.
  */
 public final class RepCheck {
     private final Core k;
@@ -109,8 +111,8 @@ public final class RepCheck {
         for (int i = 0; i < k.geometry.frames(); i++) {
             checkSlotPointsBack(Ids.pfn(i));
         }
-        // Memory for tags can be reserved on demand. Some of it must be marked as being reserved (anyClaimed) exactly
-        // while some fault is in the middle of such a reservation (anyReserving).
+        // With dynamic tag storage, a fault reserves the memory for a page's tags on demand. Some of that memory must
+        // be marked "being reserved" (anyClaimed) if and only if some fault is making a reservation (anyReserving).
         if (k.storage.anyClaimed() != k.calls.anyReserving()) {
             throw new RepError("tag storage: " + (k.storage.anyClaimed() ? "is" : "is not") + " being reserved, and "
                     + (k.calls.anyReserving() ? "a" : "no") + " call is reserving it");
@@ -118,7 +120,8 @@ public final class RepCheck {
     }
 
     /**
-     * Checks the totals that the address spaces, the swap map and the tag memory keep for speed.
+     * Checks the running totals, such as the number of used swap slots. The address spaces, the swap map and the memory
+     * for tags keep such totals so that they need not count each time.
      *
      * @throws RepError if a counter differs from a recount
      */
@@ -176,7 +179,8 @@ public final class RepCheck {
                 countReference(k.calls.from(mm));
                 countReference(k.calls.page(mm));
             }
-            // A ptrace write of tags, a reservation of tag storage and the end of a swap-in each hold one page.
+            // These calls hold one page: a ptrace write of tags (POKING), a fault that reserves memory for tags
+            // (RESERVING), and a swap fault that is about to install its PTE (INSTALLING).
             case POKING, RESERVING, INSTALLING -> countReference(k.calls.page(mm));
             // A swap fault holds a page once it has found the page in the swap cache, or has read it.
             case SWAPPING_IN -> {
@@ -185,9 +189,10 @@ public final class RepCheck {
                     countReference(page);
                 }
                 if (k.calls.bypass(mm)) {
-                    // The fault has claimed one slot for each page of the folio. k.calls has the slot of the faulting
-                    // page, so go back by that page's index in the folio.
-                    int firstSlot = k.calls.slot(mm) - (page - k.frames.head(page));
+                    // The fault bypasses the swap cache, so it has claimed one slot for each page of the folio.
+                    // k.calls.slot is the slot of the faulting page.
+                    int indexInFolio = page - k.frames.head(page);
+                    int firstSlot = k.calls.slot(mm) - indexInFolio;
                     for (int i = 0; i < k.frames.pages(page); i++) {
                         bypassClaims[firstSlot + i]++;
                     }
@@ -207,7 +212,7 @@ public final class RepCheck {
     /** Checks a PTE and its VMA's file offset, and counts the mapping or swap entry. */
     private void checkAndCountPte(int mm, int va) {
         long pte = k.mms.pte(mm, Ids.vpn(va));
-        byte vma = k.mms.vma(mm, Ids.vpn(va));
+        byte vma = k.mms.vma(mm, Ids.vpn(va)); // the flags of the VMA at this address
         boolean isUnmapped = pte == PteCodec.NONE && !k.mms.isPmdMapped(mm, va) && !VmaFlags.mapped(vma);
         int fileOffset = k.mms.offset(mm, Ids.vpn(va));
         boolean hasOffset = fileOffset >= 0;
@@ -223,7 +228,8 @@ public final class RepCheck {
         }
         if (PteCodec.isPresent(pte)) {
             mappings[PteCodec.pfn(pte)]++;
-            // A PMD mapping holds one reference, which is counted at its first page.
+            // A PMD mapping appears here as one PTE for each page. It holds only one reference, which is counted at its
+            // first page.
             boolean isPmdTail = k.mms.isPmdMapped(mm, va) && k.mms.pmdStart(Ids.vpn(va)) != va;
             if (!isPmdTail) {
                 countReference(PteCodec.pfn(pte));
@@ -234,8 +240,9 @@ public final class RepCheck {
     }
 
     /**
-     * Checks and counts the pin that was taken through this address, if there is one. An address without a pin must not
-     * have the two flags of a pin: that it is for writing, and that its page is still mapped here ({@code pinPlaced}).
+     * Checks and counts the pin that was taken through this address, if there is one. A pin has two flags:
+     * {@code pinWrite} (it is for writing) and {@code pinPlaced} (its page is still mapped here). At an address without
+     * a pin, both must be clear.
      */
     private void checkAndCountPin(int mm, int va) {
         @PfnNo int pfn = k.mms.pin(mm, Ids.vpn(va));
@@ -308,7 +315,7 @@ public final class RepCheck {
         if (isTailPage && (k.frames.isFree(pfn) || pfn >= head + k.frames.pages(head))) {
             throw new RepError("pfn " + pfn + ": is a free or out-of-range tail page of pfn " + head);
         }
-        // A frame must be free exactly if nothing refers to it, and a free frame must be cleared.
+        // A free frame must have no references, and must be cleared. A frame in use must have a reference.
         boolean consistent = k.frames.isFree(pfn) ? isCleared(pfn) && expectedRefcount == 0 : expectedRefcount != 0;
         if (!consistent) {
             throw new RepError("pfn " + pfn
@@ -327,7 +334,8 @@ public final class RepCheck {
         if (k.frames.inSwapCache(pfn) && k.frames.lazyFree(pfn)) {
             throw new RepError("pfn " + pfn + ": is lazily freed, but in the swap cache");
         }
-        // The lock records its holder: RECLAIM swaps out an anonymous folio, and PAGEOUT swaps out a shmem page.
+        // The folio lock records who holds it: RECLAIM is swapping the folio out, and PAGEOUT is moving a shmem page
+        // from the page cache to the swap cache.
         boolean underReclaim = k.frames.lock(pfn) == FolioLock.RECLAIM || k.frames.writeback(pfn);
         if (k.frames.lock(pfn) == FolioLock.PAGEOUT && !k.cache.holds(pfn)) {
             throw new RepError("pfn " + pfn + ": is under pageout, but not in the page cache");
@@ -409,7 +417,7 @@ public final class RepCheck {
             throw new RepError("slot " + slot + ": caches pfn " + cached + ", which does not point back");
         }
         // SWAP_HAS_CACHE has at most one owner: a page in the swap cache, a fault that has claimed the slot, or the
-        // swap slot cache. The last is not the swap cache: it is a list of freed slots that wait to be released.
+        // swap slot cache. The swap slot cache holds no pages: it is a list of unused slots that wait to be freed.
         int swapCacheOwners = cached == Ids.NO_PFN ? 0 : 1;
         int slotCacheOwners = k.swap.inSlotCache(slot) ? 1 : 0;
         int cacheOwners = swapCacheOwners + bypassClaims[slot] + slotCacheOwners;

@@ -119,7 +119,7 @@ public final class SwapMap {
     }
 
     /** Sets a slot's byte in {@link #inSlotCache} to 0 or 1, and updates its device's counter. */
-    private void putInSlotCache(@SlotNo int slot, int value) {
+    private void setSlotCacheByte(@SlotNo int slot, int value) {
         slotCacheCounts[geometry.swapDeviceOf(slot)] += value - inSlotCache[slot];
         inSlotCache[slot] = (byte) value;
     }
@@ -213,19 +213,19 @@ public final class SwapMap {
     }
 
     /**
-     * Puts an unused slot in the swap slot cache. Nobody can read the slot's data any more. The data is zeroed so that
-     * the checker does not treat two states as different just because of it.
+     * Puts an unused slot in the swap slot cache. Nobody can read the slot's data any more, so it is zeroed. Otherwise
+     * pagetwin's search would visit many states that differ only in that dead data.
      */
     public void setInSlotCache(@SlotNo int slot) {
         setMapByte(slot, HAS_CACHE);
-        putInSlotCache(slot, 1);
+        setSlotCacheByte(slot, 1);
         data[slot] = 0;
     }
 
     /** Frees the slot and discards its data ({@code swap_slot_free_notify}). */
     public void setFree(@SlotNo int slot) {
         setMapByte(slot, 0);
-        putInSlotCache(slot, 0);
+        setSlotCacheByte(slot, 0);
         data[slot] = 0;
     }
 
@@ -285,8 +285,8 @@ public final class SwapMap {
     }
 
     /**
-     * Frees a slot that passes {@link #isSole}, to the swap slot cache if {@code toSlotCache}. The caller must account
-     * for it with {@link #countFreed}.
+     * Frees a slot for which {@link #isSole} is true. If {@code toSlotCache}, the slot goes to the swap slot cache
+     * instead of becoming free. The caller must account for it with {@link #countFreed}.
      */
     public void freeUncounted(@SlotNo int slot, boolean toSlotCache) {
         map[slot] = (byte) (toSlotCache ? HAS_CACHE : 0);

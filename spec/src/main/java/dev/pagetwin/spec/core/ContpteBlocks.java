@@ -8,24 +8,24 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The core specification of contpte on arm64, as in Linux 6.12. An aligned block of PTEs is <b>folded</b> if they have
- * {@code PTE_CONT}. A TLB may then hold the block as one entry, and hardware may use any of its PTEs for any of its
- * pages. So the kernel remaps a folded block only as a whole, in three steps: <b>break</b>, <b>flush</b>, <b>make</b>.
+ * The core specification of contpte on arm64, as in Linux 6.12. An aligned block of PTEs is <b>folded</b> if they all
+ * have {@code PTE_CONT}. A TLB may then hold the block as one entry, and hardware may use any of its PTEs for any of
+ * its pages. So the kernel remaps a folded block only as a whole: it clears the PTEs (<b>break</b>), <b>flushes</b> the
+ * TLB, and only then sets the new PTEs (<b>make</b>). Meanwhile it <b>holds</b> the PTE values in local variables.
  *
  * <ul>
  *   <li>To fold: {@code clear} each PTE, {@code flush} each, {@code setBlock}.
  *   <li>To unfold: {@code clearBlock}, {@code flush} each PTE, {@code set} each.
- *   <li>To move part of a folded block: unfold it, then {@code clear}, {@code mremap}, {@code set} and {@code flush}.
  * </ul>
  *
- * <p>Each public method is an atomic step, and they follow in any order. {@code require} and {@code required} are
- * guards: unless the condition holds, or the value exists, the step does not happen at all, even if it has already
- * made changes: the search runs it on a copy of the state, and then drops the copy. Left out: the young bit, which is
- * kept just like the dirty bit; lockless readers; accesses through a stale TLB entry; and CPUs with BBML3.
+ * <p>Each {@code void} public method is an atomic step, and steps may run in any order. A step does not happen if a
+ * {@code require} is false, or a {@code required} value is null. Any changes that it has made by then are discarded.
+ * Not modelled: the young bit, which works just like the dirty bit; lockless readers; accesses through a stale TLB
+ * entry; and CPUs that can fold without a flush (BBML3).
  *
  * @param addresses the virtual pages of all address spaces. This never changes
  * @param ptes the valid PTEs
- * @param held the PTE values in the kernel's local variables: cleared or newly built, and not yet set or released
+ * @param held the PTE values that the kernel holds. It has cleared or built them, and has yet to set or release them
  * @param unflushed the addresses whose PTE the kernel has cleared since it last flushed them
  * @param tlb what the TLBs of all CPUs and devices hold
  */
@@ -36,13 +36,13 @@ public record ContpteBlocks(
         Set<Address> unflushed,
         Set<TlbEntry> tlb) {
 
-    /** A virtual page: its page number divided by {@code CONT_PTES}, and the remainder. */
+    /** A virtual page. With 16 PTEs in a block ({@code CONT_PTES}), page number 35 has block 2 and index 3. */
     public record Address(int block, int index) {}
 
-    /** A physical page: its folio, its PFN divided by {@code CONT_PTES}, and the remainder. */
+    /** A physical page: the folio that it belongs to, and its PFN as a block and an index, as in {@link Address}. */
     public record Page(int folio, int block, int index) {}
 
-    /** {@code prot} stands for permissions and memory type. {@code written} is ghost state: a store hit this page. */
+    /** {@code prot} is the permissions and memory type. {@code written}, for invariants only: a store hit this page. */
     public record Pte(Page page, int prot, boolean cont, boolean dirty, boolean written) {
         Pte withProt(int value) {
             return new Pte(page, value, cont, dirty, written);
@@ -67,9 +67,9 @@ public record ContpteBlocks(
             return address.equals(other) || cont && address.block() == other.block();
         }
 
-        /** Two entries of a folded block may be copies of different PTEs, so only their physical block must agree. */
+        /** Whether this entry covers the other's address, but differs from it in size or in the memory that it maps. */
         boolean conflictsWith(TlbEntry other) {
-            // Not symmetric: this entry must cover the other's address. noTlbConflict tries each pair in both orders.
+            // Two entries of a folded block may copy different PTEs, so only their physical blocks must be equal.
             boolean mapsAlike = cont ? page.block() == other.page().block() : page.equals(other.page());
             return covers(other.address()) && (cont != other.cont() || !mapsAlike);
         }
@@ -84,7 +84,7 @@ public record ContpteBlocks(
                 .allMatch(address -> blockOf(address).stream().allMatch(other -> fitsBlock(other, pteAt(address))));
     }
 
-    /** TLB entries for the same address agree in size and page. Otherwise the CPU may abort, or mix the two. */
+    /** TLB entries for one address agree in size and page, or the CPU may abort. Each pair is tried in both orders. */
     public boolean noTlbConflict() {
         return tlb.stream().allMatch(entry -> tlb.stream().noneMatch(entry::conflictsWith));
     }
@@ -102,7 +102,7 @@ public record ContpteBlocks(
         tlb.add(new TlbEntry(address, pteAt(address).page(), pteAt(address).cont()));
     }
 
-    /** A store writes to one page. The dirty bit lands in that page's PTE, or in any other of its folded block. */
+    /** A store to {@code address}. Hardware dirties the PTE at {@code dirtied}: the same, or any in a folded block. */
     public void store(Address address, Address dirtied) {
         require(foldedWith(address).contains(dirtied));
         ptes.put(address, pteAt(address).withWritten(true));
@@ -111,29 +111,29 @@ public record ContpteBlocks(
 
     // ---- Break and flush
 
-    /** {@code __ptep_get_and_clear}: zap, exit, reclaim, mremap or a fold takes one PTE that is not folded. */
+    /** {@code __ptep_get_and_clear}: clears one PTE that is not folded, for zap, exit, reclaim, mremap or a fold. */
     public void clear(Address address) {
         require(!pteAt(address).cont()); // unfold first (contpte_try_unfold), or the block would have a hole
         take(address);
     }
 
-    /** {@code contpte_convert}, {@code get_and_clear_full_ptes}: a loop takes each PTE of a folded block. */
+    /** {@code contpte_convert}, {@code get_and_clear_full_ptes}: clears all PTEs of a folded block. */
     public void clearBlock(Address address) {
         require(pteAt(address).cont());
         boolean dirty = isDirty(address);
         for (Address member : blockOf(address)) {
             take(member);
-            held.put(member, heldAt(member).withDirty(dirty)); // any PTE may have had the dirty bit of any page
+            held.put(member, heldAt(member).withDirty(dirty)); // it is unknown which page was written: dirty them all
         }
     }
 
-    /** {@code __flush_tlb_range}, for one page: every entry that covers it goes, whatever its size. */
+    /** {@code __flush_tlb_range}, for one page: removes every TLB entry that covers the page, whatever its size. */
     public void flush(Address address) {
         tlb.removeIf(entry -> entry.covers(address));
         unflushed.remove(address);
     }
 
-    // ---- What core mm does with a PTE that it holds. It knows nothing of PTE_CONT
+    // ---- What generic mm code, which knows nothing of PTE_CONT, does with a PTE that it holds
 
     /** {@code mk_pte}: a fault or fork builds a PTE for an empty address. */
     public void build(Address address, Page page, int prot) {
@@ -141,7 +141,7 @@ public record ContpteBlocks(
         held.put(address, new Pte(page, prot, /* cont= */ false, /* dirty= */ false, /* written= */ false));
     }
 
-    /** {@code move_ptes}: mremap carries a PTE to any address, aligned or not, even with {@code PTE_CONT}. */
+    /** {@code move_ptes}: mremap moves a held PTE to any address. To move part of a folded block, unfold it first. */
     public void mremap(Address from, Address to) {
         require(isEmpty(to));
         held.put(to, required(held.remove(from)));
@@ -161,7 +161,7 @@ public record ContpteBlocks(
 
     /** {@code set_ptes}, for a PTE that does not become part of a folded block. */
     public void set(Address address) {
-        held.put(address, heldAt(address).withCont(false)); // strip what clearBlock has left (pte_mknoncont)
+        held.put(address, heldAt(address).withCont(false)); // pte_mknoncont: clearBlock has left PTE_CONT in the value
         install(address);
     }
 
@@ -187,19 +187,19 @@ public record ContpteBlocks(
         }
     }
 
-    /** {@code contpte_clear_young_dirty_ptes}: {@code MADV_FREE} of one folio cleans the whole folded block. */
+    /** {@code contpte_clear_young_dirty_ptes}: {@code MADV_FREE} gives up one folio, but cleans the whole block. */
     public void clean(Address address) {
         int folio = pteAt(address).page().folio();
         for (Address member : foldedWith(address)) {
             Pte pte = pteAt(member);
-            boolean hasDataToKeep = pte.written() && pte.page().folio() != folio; // only this folio's data may be lost
+            boolean hasDataToKeep = pte.written() && pte.page().folio() != folio; // other folios were not given up
             ptes.put(member, pte.withDirty(false).withWritten(hasDataToKeep));
         }
     }
 
     // ---- Helpers of the steps above
 
-    private void take(Address address) {
+    private void take(Address address) { // clears the PTE, and holds its value
         held.put(address, required(ptes.remove(address)));
         unflushed.add(address);
     }
@@ -214,7 +214,7 @@ public record ContpteBlocks(
         return foldedWith(address).stream().anyMatch(member -> pteAt(member).dirty());
     }
 
-    private boolean fitsBlock(Address address, Pte folded) {
+    private boolean fitsBlock(Address address, Pte folded) { // whether this PTE can share a block with the folded one
         return ptes.containsKey(address)
                 && pteAt(address).cont()
                 && pteAt(address).page().block() == folded.page().block()

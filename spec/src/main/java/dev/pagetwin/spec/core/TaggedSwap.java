@@ -15,16 +15,16 @@ import java.util.Set;
  * only data. So the kernel <b>saves</b> a page's tags when it writes the page to a swap slot, <b>restores</b> them
  * before it maps the page again, and <b>invalidates</b> them when it frees the slot.
  *
- * <p>The state starts empty, and atomic steps follow in any order. A step cannot happen now if a {@code require} is
- * false, or a {@code required} value is missing. One number stands for all the tags of a page. The full specification
- * adds VMAs, data, locks, failures, the zero page, pins, swap cache bypass and the swap slot cache.
+ * <p>The state starts empty. Each {@code void} public method is an atomic step, and steps may run in any order. A step
+ * does not happen if a {@code require} is false, or a {@code required} value is null. One number stands for all tags of
+ * a page. Left out: VMAs, data, locks, failures, the zero page, pins, swap cache bypass and the swap slot cache.
  *
  * @param pages the tag of each allocated page, or {@link #UNTAGGED}
  * @param ptes the page tables of all processes: a present PTE or a swap entry for each populated address
  * @param swapCache the slot of each page that is in memory and also has a place in swap
- * @param dirty the pages in the swap cache that are newer than their slot
+ * @param dirty the pages in the swap cache that are newer than the copy in their slot
  * @param tagStore the saved tags, by slot
- * @param expected the tag that each address must read. This is ghost state for the invariants, not kernel state
+ * @param expected the tag that a process must read at each address. Only the invariants use this; a kernel lacks it
  */
 public record TaggedSwap(
         Map<Pfn, Integer> pages,
@@ -67,13 +67,13 @@ public record TaggedSwap(
         expected.put(address, 0);
     }
 
-    /** {@code mte_sync_tags}: as its PTE gets {@code PROT_MTE}, a page gets tag 0 and {@code PG_mte_tagged}. */
+    /** {@code mte_sync_tags}: when a page is mapped with {@code PROT_MTE}, it gets tag 0 and {@code PG_mte_tagged}. */
     public void initTags(Pfn page) {
         require(mapcount(page) > 0 && tagOf(page) == UNTAGGED);
         pages.put(page, 0);
     }
 
-    /** The STG instruction stores a tag. If another PTE or a swap entry shares the page, COW must come first. */
+    /** The STG instruction stores a tag. A page that another PTE or a swap entry shares must be copied first (COW). */
     public void stg(Address address, int tag) {
         Pfn page = pageAt(address);
         require(tag >= 0 && tagOf(page) != UNTAGGED && mapcount(page) == 1 && !hasSwapEntries(page));
@@ -82,7 +82,7 @@ public record TaggedSwap(
         markDirty(page);
     }
 
-    /** {@code pte_mkdirty}, {@code folio_mark_dirty}: a write through a PTE or by GUP outdates the copy in swap. */
+    /** {@code pte_mkdirty}, {@code folio_mark_dirty}: after a write by a PTE or GUP, the copy in swap is stale. */
     public void markDirty(Pfn page) {
         if (swapCache.containsKey(page)) {
             dirty.add(page);
@@ -130,8 +130,8 @@ public record TaggedSwap(
 
     /**
      * {@code do_swap_page}: a fault restores the tags, and only then replaces the swap entry. The saved tags stay, so
-     * that the clean page can be dropped again. A second restore is safe, because it leaves a tagged page alone. The
-     * page's own tags may be newer: swap in, STG, unmap, then fault again before any writeback.
+     * that the clean page can be dropped again. A page that is tagged already is left alone, since its tags may be
+     * newer than the saved tags. Example: swap in, STG, unmap, then fault again before any writeback.
      */
     public void swapIn(Address address, Pfn page) {
         require(ptes.get(address) instanceof SwapEntry entry && entry.slot().equals(slotOf(page)));
@@ -236,7 +236,7 @@ public record TaggedSwap(
         return required(pages.get(page));
     }
 
-    /** The tag of the address's page, mapped or in the swap cache, if it is tagged. Else the saved tag, else 0. */
+    /** The tag read at the address. For a swap entry: the swap cache page's tag if any, else the saved tag, else 0. */
     private int tagAt(Address address) {
         if (!(ptes.get(address) instanceof SwapEntry entry)) {
             return tagOf(pageAt(address)) == UNTAGGED ? 0 : tagOf(pageAt(address));

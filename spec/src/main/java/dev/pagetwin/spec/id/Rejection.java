@@ -3,14 +3,24 @@ package dev.pagetwin.spec.id;
 import java.util.Locale;
 import org.apiguardian.api.API;
 
-/** The failed precondition of a rejected operation. Neither specification nor implementation changes state. */
+/**
+ * The reason why a step of the model cannot be taken: the precondition that it fails. A rejected step changes no state,
+ * in the specification or in the implementation.
+ *
+ * <p>Each constant describes what the step has found. For example, a step that needs a dirty folio is rejected with
+ * {@link #CLEAN}. In the descriptions, a <em>call</em> is a system call or page fault that takes several steps, and a
+ * <em>path</em> is a kernel code path, such as reclaim or migration.
+ */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public enum Rejection {
+    // Address spaces and their calls in progress
     NO_SUCH_MM("the address space does not exist"),
     MM_EXISTS("the address space exists already"),
     LAST_MM("the last address space that is not being torn down does not exit"),
     MMAP_LOCKED("the address space has another call in progress, or is being forked into"),
     NO_SUCH_CALL("the address space has no call in progress that this is a step of"),
+
+    // Address ranges, VMAs and the shmem file
     OUT_OF_RANGE("the range leaves the address space"),
     ALREADY_MAPPED("a page of the range has a VMA already"),
     NOT_MAPPED("a page of the range has no VMA, or the page has no PTE that maps it"),
@@ -21,6 +31,8 @@ public enum Rejection {
     NOT_FILE_BACKED("the VMA does not map the shmem file, or the page is not in the page cache"),
     NOT_RESIDENT("the page cache has no page at the offset"),
     NOT_PERMITTED("the VMA does not permit it"),
+
+    // PTEs
     POPULATED("the PTE, or the shmem file at the offset, is not empty"),
     NOT_PRESENT("the PTE is not present"),
     NOT_SWAPPED("the PTE, or what the shmem file has at the offset, is not a swap entry"),
@@ -29,6 +41,8 @@ public enum Rejection {
     NOT_ACCESSIBLE("the PTE does not permit the access"),
     NOT_TAGGED("the PTE does not have the tagged attribute"),
     PTE_LOCKED("a call in progress holds the page table lock"),
+
+    // Frames, their owners and their pins
     PAGE_IN_USE("the frame is not free"),
     PAGE_FREE("the frame is free"),
     EXCLUSIVE("the page has one owner, so the write fault reuses it"),
@@ -36,9 +50,13 @@ public enum Rejection {
     NOT_EXCLUSIVE("the page is not exclusive, so it cannot be pinned"),
     PINNED("the page, or the address, is pinned"),
     NOT_PINNED("the page, or the address, is not pinned"),
+
+    // The initialisation of a page's tags
     TAGS_LOCKED("another task holds PG_mte_lock and is initialising the page's tags"),
     TAGS_NOT_CLEARED("the page's tags have to be cleared before the PTE may expose them"),
     TAGS_VALID("the page's tags need no clearing"),
+
+    // Folios in reclaim, migration and splitting
     FOLIO_LOCKED("the folio lock is held by reclaim or migration"),
     MLOCKED("the VMA is locked in memory"),
     NOT_ISOLATED("the path has not isolated the folio"),
@@ -52,9 +70,13 @@ public enum Rejection {
     MOVED("the migration destination has replaced the folio"),
     CACHED("the folio is in the swap cache"),
     NOT_CACHED("the folio, or the slot's folio, is not in the swap cache"),
+
+    // KSM, which merges equal pages that are write-protected
     WRITABLE("some PTE may write to the page"),
     DIFFERENT("the pages are not equal, or have tags"),
     MERGED("the PTE maps that page already"),
+
+    // MADV_FREE, unmapping and writeback
     LAZY_FREE("the folio is lazily freed, so it needs no slot"),
     NOT_LAZY_FREE("the folio is not lazily freed"),
     STILL_MAPPED("the folio is still mapped"),
@@ -63,6 +85,8 @@ public enum Rejection {
     DIRTY("the folio is dirty"),
     UNDER_WRITEBACK("the device is still writing the folio"),
     NOT_UNDER_WRITEBACK("the device is not writing the folio"),
+
+    // Swap devices and swap slots. A slot's users are the swap entries that refer to it.
     SWAP_NOT_ON("the swap device is not enabled, or none is"),
     SWAP_NOT_OFF("the swap device is not off"),
     NO_SWAPOFF_RUNNING("no swapoff is running on this swap device"),
@@ -75,6 +99,10 @@ public enum Rejection {
     SLOT_CLAIMED("a swap cache bypass read has claimed the slot"),
     SLOT_READABLE("the slot can be read, so the fault has no reason to start again"),
     NO_BYPASS("the step cannot bypass the swap cache: the device is not synchronous or the slot is shared"),
+
+    // Dynamic tag storage. Tag storage is the RAM in which hardware keeps tags, and the kernel lends it to data until a
+    // page reserves it. It is reserved in blocks. A region is a range of pages that have such storage. A PTE "waits" if
+    // it is PROT_NONE until its page has storage.
     NOT_TAGGABLE("the page cannot get tag storage: it is tag storage itself, or outside every region"),
     TAGGABLE("the page can get tag storage"),
     HOLDS_TAGS("the frame is tag storage that holds tags, or is about to"),
@@ -84,6 +112,8 @@ public enum Rejection {
     STORAGE_LOCKED("another task is reserving tag storage"),
     BLOCK_IN_USE("the block of tag storage holds data"),
     NOT_WAITING("the PTE does not wait for tag storage"),
+
+    // A step that injects a failure. A profile is a configuration of the modelled kernel.
     CANNOT_FAIL("this site cannot fail in this way, in this profile or state");
 
     private final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -19,18 +19,20 @@ import java.util.function.ToIntFunction;
 
 /**
  * Invariants of the steps that load or store: an access obeys the page table, and a load returns what was last stored.
- * {@code checks.expect(holds, mm, va)} records one check and its location.
+ *
+ * <p>{@code checks.expect(condition, mm, va)} records one check, with the process and address that it is about.
+ * {@code onKernels} says how the invariant is checked on a real kernel.
  */
 final class AccessInvariants {
     static final List<Invariant> ALL = List.of(
-            // ProgramReadsItsData and ProgramReadsItsTags check what the page contains. This one checks the value
-            // that the load returns.
+            // The invariants in ContentInvariants check what a page contains. This invariant checks the value that a
+            // load returns. A tracer reads tags with ptrace.
             Invariant.named("LoadReturnsLastStore")
                     .says("The result of a load, a tag load or a tracer's read is the value last stored there.")
                     .onKernels(KernelCheck.READS)
                     .checkedOnSteps(AccessInvariants::checkLoad),
 
-            // Copy-on-write relies on the permissions, and reclaim on the two flags.
+            // Copy-on-write relies on the permissions. Reclaim relies on the young and dirty flags.
             Invariant.named("AccessGoesThroughPte")
                     .says("An access needs a PTE that permits it, and a store leaves that PTE young and dirty.")
                     .onKernels(KernelCheck.NEEDS_STEPS)
@@ -46,6 +48,7 @@ final class AccessInvariants {
 
     private AccessInvariants() {}
 
+    /** Checks the value that a step has read: data ({@code Load}), or one tag ({@code Ldg}, {@code Ptrace.Peek}). */
     private static void checkLoad(TakenStep step, Checks checks) {
         if (step.op() instanceof Load load) {
             expectValue(step, load.mm(), load.va(), Content::data, checks);
@@ -68,6 +71,7 @@ final class AccessInvariants {
                 va);
     }
 
+    /** Whether the PTE is not locked, has the right permission, and is tagged if the access is to tags. */
     private static boolean isPermitted(Machine m, MemoryAccess access) {
         Pte.Mapped entry = m.mm(access.mm()).mapped(access.va());
         return entry != null
@@ -77,18 +81,18 @@ final class AccessInvariants {
     }
 
     /**
-     * Whether the access has left its PTE young, and dirty after a store. Some accesses need not: {@code Load} and
-     * {@code Ldg} only observe the state, ptrace and GUP write through the kernel's own mapping, and the zero page has
-     * no flags.
+     * Whether the access has left its PTE young, and also dirty if it is a store. Also true for an access that need not
+     * set these flags.
      */
     private static boolean setsFlags(TakenStep step, MemoryAccess access) {
         Op op = step.op();
+        // These two loads are the checker's way to look at memory. In the model they change nothing.
+        boolean onlyObserves = op instanceof Load || op instanceof Ldg;
+        // ptrace and GUP write through the kernel's own mapping, not through this PTE.
+        boolean usesKernelMapping = op instanceof Ptrace.Poke || op instanceof GupWrite;
+        // The entry is null for the zero page, whose flags are not modelled.
         Pte.Present entry = step.after().mm(access.mm()).present(access.va());
-        if (op instanceof Load
-                || op instanceof Ldg
-                || op instanceof Ptrace.Poke
-                || op instanceof GupWrite
-                || entry == null) {
+        if (onlyObserves || usesKernelMapping || entry == null) {
             return true;
         }
         return entry.age() == AccessFlag.YOUNG && (entry.dirty() || !access.isStore());

@@ -18,9 +18,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The invariant of the access flag, which tells reclaim which folios are in use. A PTE is <em>young</em> if the flag is
- * set, and <em>old</em> if not; <em>aging</em> clears it. Each step is checked in two directions: a step that ages a
- * folio must make its PTE old, and each flag that changes must have a cause in the step. An access by another CPU that
- * races with the step ({@code hasRace}) may make any PTE young.
+ * set, and <em>old</em> if not. Reclaim ({@code Age.Reference}), {@code MADV_COLD} ({@code Age.Cold}) and
+ * {@code MADV_FREE} on a large folio ({@code Batch.Free}) clear the flag, which is called <em>aging</em>.
+ *
+ * <p>Each step is checked in two directions: a step that ages a folio must make its PTE old, and each flag that changes
+ * must have a cause in the step. If {@code step.hasRace()}, another CPU has accessed memory during the step, and may
+ * have made any PTE young. {@code checks.expect(condition, mm, va)} records one check and its location.
  */
 final class AgeInvariants {
     // If aging has no effect, a folio is never reclaimed. If a PTE turns old without aging, its folio may be reclaimed
@@ -30,7 +33,7 @@ final class AgeInvariants {
             .onKernels(KernelCheck.NEEDS_STEPS)
             .checkedOnSteps((step, checks) -> {
                 checkAging(step, checks);
-                step.forChangedMms((id, old, now) -> checkChanges(step, id, old, now, checks));
+                step.forChangedMms((id, mmBefore, mmAfter) -> checkChanges(step, id, mmBefore, mmAfter, checks));
             }));
 
     private AgeInvariants() {}
@@ -57,21 +60,24 @@ final class AgeInvariants {
     }
 
     /** Checks that a PTE became old only if the step aged its folio, and young only if the step accessed it. */
-    private static void checkChanges(TakenStep step, MmId id, Mm old, Mm now, Checks checks) {
+    private static void checkChanges(TakenStep step, MmId id, Mm mmBefore, Mm mmAfter, Checks checks) {
         // States are immutable, so the same object means that no PTE has changed.
-        if (old.ptes() == now.ptes()) {
+        if (mmBefore.ptes() == mmAfter.ptes()) {
             return;
         }
-        old.ptes().forEach((va, pte) -> {
-            if (pte instanceof Pte.Present was
-                    && now.ptes().get(va) instanceof Pte.Present entry
-                    && entry.age() != was.age()
-                    && entry.page().equals(was.page())) {
-                if (entry.age() == AccessFlag.OLD) {
-                    boolean stepAgesFolio = isSameFolio(step, agedPage(step, id), was.page());
+        mmBefore.ptes().forEach((va, pte) -> {
+            // Look at each PTE that still maps the same page, but whose access flag has changed.
+            if (pte instanceof Pte.Present before
+                    && mmAfter.ptes().get(va) instanceof Pte.Present after
+                    && after.age() != before.age()
+                    && after.page().equals(before.page())) {
+                // The flag has a third value, UNKNOWN. A change to UNKNOWN, or from it to YOUNG, is not checked.
+                if (after.age() == AccessFlag.OLD) {
+                    boolean stepAgesFolio = isSameFolio(step, agedPage(step, id), before.page());
                     checks.expect(stepAgesFolio, id, va);
-                } else if (entry.age() == AccessFlag.YOUNG && was.age() == AccessFlag.OLD) {
-                    checks.expect(step.hasRace() || isSameFolio(step, accessedPage(step, id), was.page()), id, va);
+                } else if (after.age() == AccessFlag.YOUNG && before.age() == AccessFlag.OLD) {
+                    boolean wasAccessed = step.hasRace() || isSameFolio(step, accessedPage(step, id), before.page());
+                    checks.expect(wasAccessed, id, va);
                 }
             }
         });
@@ -100,15 +106,16 @@ final class AgeInvariants {
         if (fault != null && fault.mm().equals(id)) {
             return step.pageBefore(id, fault.va());
         }
-        // When reclaim fails to discard a large lazyfree folio, it restores the PTEs. If one of them was young, all of
-        // them become young.
+        // Reclaim may fail to discard a large lazyfree folio, and then restores its PTEs. If any of them was young, all
+        // of them become young. So this counts as an access.
         if (step.op() instanceof Batch.Discard discard && discard.mm().equals(id)) {
             return step.pageBefore(id, discard.va());
         }
+        // A fault that makes a PTE dirty in advance of a store counts as an access too.
         if (step.op() instanceof DirtyPte dirtying && dirtying.mm().equals(id)) {
             return step.pageBefore(id, dirtying.va());
         }
-        // A store that races with MADV_COLD accesses the folio that is being aged.
+        // With races(), a store runs during MADV_COLD. That store accesses the folio that is being aged.
         return step.op() instanceof Age.Cold advice && advice.races() ? agedPage(step, id) : null;
     }
 

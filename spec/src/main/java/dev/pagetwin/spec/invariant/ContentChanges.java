@@ -26,13 +26,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Checks that the <em>expected content</em> changes only as the program requests. The expected content of a page is the
  * data and tags last stored there. The state keeps it in the {@code ghost} maps, and {@link Machine#stored} reads it.
- * {@link ContentInvariants} only compares memory with the expected content. It would miss an operation that makes the
- * same mistake in both.
+ * {@link ContentInvariants} only compares memory with the expected content, so it would miss a step that wrongly
+ * changes both in the same way.
  *
- * <p>One instance checks one step, in two directions: what the step was asked to change has changed, and each change
- * has a cause in the step. States are immutable and share their unchanged parts, so {@code ==} quickly finds a part
- * that the step has not touched. {@code checks.expect(holds, location...)} records one check. {@code step.call(id)} is
- * the system call that the step begins or continues in an address space.
+ * <p>One instance checks one step, in two directions. First, each requested change must have happened. Second, each
+ * change must have a cause in the step. A page is <em>discardable</em> after {@code MADV_FREE}: reclaim may zero it.
+ *
+ * <p>States are immutable and share their unchanged parts, so {@code ==} quickly finds a part that the step has not
+ * touched. {@code checks.expect(condition, location...)} records one check. A system call may take several steps, and
+ * {@code step.call(id)} is the call that this step begins or continues in an address space.
  */
 final class ContentChanges {
     static final List<Invariant> ALL = List.of(Invariant.named("ContentChangesAsRequested")
@@ -85,12 +87,9 @@ final class ContentChanges {
             Page page = after.mappedContent(memoryAccess.mm(), memoryAccess.va());
             boolean isInMemory =
                     memoryAccess.isTagAccess() ? page.tags().equals(expected.tags()) : page.data() == expected.data();
-            checks.expect(
-                    isInMemory
-                            && after.stored(memoryAccess.mm(), memoryAccess.va())
-                                    .equals(expected),
-                    memoryAccess.mm(),
-                    memoryAccess.va());
+            MmId mm = memoryAccess.mm();
+            Va va = memoryAccess.va();
+            checks.expect(isInMemory && after.stored(mm, va).equals(expected), mm, va);
         }
     }
 
@@ -100,13 +99,14 @@ final class ContentChanges {
      */
     private void checkCall(MmId id, Mm now) {
         Call call = step.call(id);
-        if (call instanceof Call.Zapping zap && now.call() == null) {
+        if (call instanceof Call.Zapping zap && now.call() == null) { // the zap has ended in this step
             boolean isEmpty = now.ptes().keys().stream().noneMatch(va -> va.isBetween(zap.first(), zap.last()));
             checks.expect(isEmpty, id, zap.first());
         } else if (call instanceof Call.Forking fork && !step.failed()) {
-            // The step has processed the addresses up to the fork's next PTE, or all of them if the fork has ended.
-            int end = now.call() instanceof Call.Forking rest
-                    ? rest.next().index()
+            // next() is the first address that the fork has yet to copy. So this step has copied from the old next() up
+            // to the new next(), or up to the end of the address space if the fork has ended.
+            int end = now.call() instanceof Call.Forking forkAfter
+                    ? forkAfter.next().index()
                     : after.bounds().vas();
             for (int index = fork.next().index(); index < end; index++) {
                 Va va = Va.of(index);
@@ -137,10 +137,7 @@ final class ContentChanges {
         }
     }
 
-    /**
-     * Checks that each change to a private page has a cause. A page that becomes <em>discardable</em>, so that reclaim
-     * may replace it with zeroes, needs a cause too.
-     */
+    /** Checks that the step has a cause for each private page that changes its content, or becomes discardable. */
     private void checkPrivateChanges(MmId id, Mm old, Mm now) {
         if (old.ghost() == now.ghost()) {
             return;
@@ -176,7 +173,7 @@ final class ContentChanges {
      * Whether the change comes from fork copying the parent's content, or from mremap moving content to or from here.
      */
     private boolean isCarriedOver(MmId id, Va va) {
-        if (!(step.call(id) instanceof Call.Moving move)) {
+        if (!(step.call(id) instanceof Call.Moving move)) { // Moving is an mremap
             // Without an mremap, the only source is a parent that is forking this address space.
             MmId parent = before.mms()
                     .first(mm -> mm.call() instanceof Call.Forking fork
@@ -184,9 +181,10 @@ final class ContentChanges {
             return parent != null && readsAlike(before.stored(parent, va), after.stored(id, va));
         }
         int distance = MoveRanges.distance(move); // the new address minus the old address
-        // va is either the source or the destination of a moved page, and from is that page's source. The destination
-        // must now have the content that the source had.
-        Va from = va.isIn(move.to(), move.size()) ? va.plus(-distance) : va;
+        // va may be the source or the destination of a moved page. In both cases, find the source. The destination must
+        // now have the content that the source had.
+        boolean isDestination = va.isIn(move.to(), move.size());
+        Va from = isDestination ? va.plus(-distance) : va;
         return MoveRanges.isMoved(move, from)
                 && readsAlike(privateContent(before.mm(id), from), privateContent(after.mm(id), from.plus(distance)));
     }
@@ -198,10 +196,11 @@ final class ContentChanges {
         }
         Call call = step.call(id);
         boolean isZapped = call instanceof Call.Zapping zap && va.isBetween(zap.first(), zap.last());
-        // While next() is null, mremap is still unmapping its destination and any truncated tail.
+        // Before it moves any PTE (next() is null), mremap unmaps its destination, and the tail of a range that
+        // shrinks.
         boolean isUnmappedByMremap =
                 call instanceof Call.Moving move && move.next() == null && MoveRanges.isUnmapped(move, va);
-        // ReplaceFolio is a step in which the program gives up the content of a whole folio's range.
+        // ReplaceFolio is MADV_DONTNEED of a range, followed by a fault that maps a new large folio there.
         boolean isReplaced = step.op() instanceof ReplaceFolio replace
                 && replace.mm().equals(id)
                 && va.isIn(replace.va(), 1 << replace.order());

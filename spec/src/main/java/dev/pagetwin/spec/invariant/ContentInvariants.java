@@ -11,14 +11,15 @@ import java.util.List;
 /**
  * The central invariants: user space reads the data and tags that it last stored, and nothing else.
  *
- * <p>Beside memory, the state keeps the <em>expected content</em> of each page (its {@code ghost}): the data and tags
- * last stored there. {@link PteWalker} visits each PTE with that content, which the rules call {@code stored}. The
- * rules compare it with the page that the PTE maps. For a page that is not present, {@code restored} is what a fault
- * would bring back.
+ * <p>Beside memory, the state {@code m} keeps the <em>expected content</em> of each page, in its {@code ghost} maps:
+ * the data and tags last stored there. {@link PteWalker} visits each PTE, and passes the expected content as
+ * {@code stored}. The checks compare that with the page that the PTE maps. If the page is not present, they compare it
+ * with {@code restored}, the content that a fault would bring back. A PTE <em>exposes</em> tags if it is tagged and
+ * readable.
  *
- * <p>{@code checks.expect(holds, mm, va)} records one check. If it fails, {@code mm} and {@code va} replace {@code {0}}
- * and {@code {1}} in the message that {@code harm} or {@code risk} gives. A page of the shmem file belongs to no single
- * process, so its owner is given as "somebody". A PTE <em>exposes</em> tags if it is tagged and accessible.
+ * <p>{@code checks.expect(condition, mm, va)} records one check. If it fails, the report uses the text of {@code harm}
+ * (damage that is done) or {@code risk} (damage that may follow), with {@code mm} and {@code va} for {@code {0}} and
+ * {@code {1}}. {@code with} and {@code onKernels} say how the invariant is tested on a real kernel.
  */
 final class ContentInvariants {
     static final List<Invariant> ALL = List.of(
@@ -60,7 +61,8 @@ final class ContentInvariants {
                         });
                     }),
 
-            // A process must never see a previous owner's tags.
+            // A process must never see a previous owner's tags. This PTE hides the tags for now, but mprotect could
+            // expose them, and it would not clear the tags of a page that has PG_mte_tagged.
             Invariant.named("NoStaleTags")
                     .says("A tagged page mapped without tag access holds its owner's tags, which mprotect may expose.")
                     .harm("the page of {0} at {1} has stale tags")
@@ -82,7 +84,7 @@ final class ContentInvariants {
                     .checkedBy((m, accounting, checks) -> PteWalker.nonPresent(
                             m, (mm, va, restored, stored) -> checks.expect(restored.data() == stored.data(), mm, va))),
 
-            // Swap, migration, shmem and PROT_NONE preserve tags, however a design stores them.
+            // Swap, migration, shmem and PROT_NONE preserve tags, whichever way the kernel saves them.
             Invariant.named("NoLostTags")
                     .says("Swap entries, migration entries, shmem and PROT_NONE PTEs preserve the tags last stored.")
                     .harm("the page of {0} at {1} has wrong tags")
@@ -96,14 +98,15 @@ final class ContentInvariants {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
                             if (!entry.exposesTags()) {
                                 Page page = m.page(entry.page());
-                                // A page without PG_mte_tagged has zero tags, which must be the expected tags. A page
-                                // with the flag is checked by NoStaleTags.
+                                // NoStaleTags checks the pages with PG_mte_tagged. A page without that flag has zero
+                                // tags, so its expected tags must be zero too.
                                 checks.expect(page.tagged() || page.tags().equals(stored.tags()), mm, va);
                             }
                         });
                     }),
 
-            // Saved tags without an owner leak memory, and may be restored to the wrong page.
+            // The owner of saved tags is a swap slot in use. Tags without an owner leak memory, and may be restored to
+            // the wrong page.
             Invariant.named("NoLeakedTagStorage")
                     .says("All saved tags have an owner.")
                     .harm("saved tags leak: {0}")
@@ -114,12 +117,13 @@ final class ContentInvariants {
                                 .saved()
                                 .forEach((slot, tags) ->
                                         checks.expect(m.slot(slot).state() == SlotState.IN_USE, slot));
-                        // A design (the code under test that saves tags) reports any tags that belong to no slot.
+                        // The code under test may also keep tags that belong to no slot. It reports those itself.
                         List<String> leaked = accounting.leakedTags();
                         checks.expect(leaked.isEmpty(), leaked.isEmpty() ? "" : leaked.get(0));
                     }),
 
-            // An empty PTE or shmem hole reads as zero, so clearing one by mistake loses data.
+            // An empty PTE or shmem hole reads as zero, so clearing an entry by mistake loses data. A locked PTE is
+            // exempt, because a fault may be about to install it.
             Invariant.named("EmptyEntryReadsZero")
                     .says("An empty private PTE (unless being installed) or a shmem hole has zero expected content.")
                     .harm("the page of {0} at {1} is gone")
@@ -134,6 +138,7 @@ final class ContentInvariants {
                                 }));
                         m.file().ghost().forEach((offset, stored) -> {
                             if (!m.file().entries().has(offset)) {
+                                // A shmem page belongs to no single process, so the report calls its owner "somebody".
                                 checks.expect(stored.isZero(), "somebody", offset);
                             }
                         });
@@ -147,7 +152,8 @@ final class ContentInvariants {
                     .checkedBy((m, accounting, checks) ->
                             PteWalker.zero(m, (mm, va, entry, stored) -> checks.expect(stored.isZero(), mm, va))),
 
-            // Reclaim may only discard content that MADV_FREE covers.
+            // Reclaim may discard a page only if the program has allowed that with MADV_FREE (discardable()), or if the
+            // page is zero anyway.
             Invariant.named("OnlyLazyFreeIsDiscardable")
                     .says("A page that reclaim may discard is covered by MADV_FREE or is all zero.")
                     .harm("the content of {0} at {1} is lost under memory pressure")

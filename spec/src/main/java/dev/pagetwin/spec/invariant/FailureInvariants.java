@@ -26,18 +26,17 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Checks that a step fails only for a cause, and does fail when there is one. Without this, a kernel that always gave
- * up would satisfy every invariant of states.
+ * Checks that a step fails only for a cause, and does fail when there is a cause. The other invariants would not notice
+ * a kernel that gave up on everything, since it would never reach a bad state.
  *
- * <p>A folio is <em>held</em> if a pin or a call in progress has a reference on it. The argument {@code busy} of an
- * operation simulates one more reference of that kind, and an {@link Op.Alloc} argument makes the {@code nth}
- * allocation fail. A <em>call</em> is a system call or fault that takes several steps.
- * {@code checks.expect(holds, location...)} records one check.
+ * <p>A <em>call</em> is a system call or fault that takes several steps. A folio is <em>held</em> if a pin or a call in
+ * progress has a reference on it. A step's arguments can inject two causes of failure: {@code busy} simulates another
+ * task that holds the folio, and an {@link Op.Alloc} makes the {@code nth} allocation fail.
+ * {@code checks.expect(condition, location...)} records one check.
  */
 final class FailureInvariants {
     static final List<Invariant> ALL = List.of(
-            // A step that frees, moves or splits a held folio would harm the holder, who may still use it. A step that
-            // could give up without a cause might give up every time, so that the kernel made no progress.
+            // A step must not free, move or split a held folio, because the holder may still use it.
             Invariant.named("StepGivesUpOnConflict")
                     .says(
                             "Taking a folio away fails exactly if it is in use or an allocation fails, and a fault retries only if its PTEs no longer match its folio.")
@@ -78,8 +77,8 @@ final class FailureInvariants {
     }
 
     /**
-     * The discard of a lazyfree page must fail if the page is held, and may fail if it was written since
-     * {@code MADV_FREE}. That store may race with the step, so the dirty state is read after the step.
+     * The discard of a lazyfree page must fail if the page is held. It may also fail if the page was written since
+     * {@code MADV_FREE}. Such a write may race with the step, so the dirty state is read after the step.
      */
     private static void checkDiscard(TakenStep step, MmId mm, Va va, boolean busy, Checks checks) {
         Pfn page = step.before().alive(mm) ? step.before().mm(mm).page(va) : null;
@@ -116,7 +115,7 @@ final class FailureInvariants {
 
     /**
      * An unmap may fail with EBUSY only if its page is pinned. Writing a shmem page to swap must fail with ENOSPC
-     * exactly if the operation has no swap slot.
+     * exactly if no swap slot was found, which the step shows by a null {@code slot()}.
      */
     private static void checkUnmap(TakenStep step, Checks checks) {
         if (step.op() instanceof Migrate.Unmap unmap) {
@@ -131,9 +130,9 @@ final class FailureInvariants {
     }
 
     /**
-     * A step that saves tags must fail with ENOMEM exactly if an allocation failure was injected. A design (the code
-     * under test that keeps the tags) may allocate more or less often than Linux. In that case {@code Refinement} has
-     * already changed the operation's injected failure to match the design's result.
+     * A step that saves tags must fail with ENOMEM exactly if an allocation failure was injected. The code under test
+     * may allocate more or less often than Linux, and so miss or hit the failure. That needs no care here: the checker
+     * ({@code Refinement}) has already adjusted the step's injected failure to match what that code did.
      */
     private static void checkSave(TakenStep step, Checks checks) {
         boolean hasNoMemory = step.failedWith(Errno.ENOMEM);
@@ -146,7 +145,7 @@ final class FailureInvariants {
             int tagged = (int) before.pagesOf(write.page()).stream()
                     .filter(page -> before.page(page).tagged())
                     .count();
-            // Linux allocates once for each tagged page. A design may also allocate for a folio without tags.
+            // Linux allocates once for each tagged page. Other code may allocate even for a folio without tags.
             checks.expect(hasNoMemory == failsWithin(write.tagalloc(), Math.max(1, tagged)), write.page());
         } else if (step.op() instanceof Pageout.Writepage write) {
             checks.expect(hasNoMemory == failsWithin(write.tagalloc(), 1), write.page());
@@ -159,15 +158,15 @@ final class FailureInvariants {
     }
 
     /**
-     * A fault reserves the memory for a folio's tags block by block. If taking a block fails, the errno must fit the
-     * cause. The fault must then end, unless the block was busy: a busy block is tried {@link Storage#TRIES} times in
-     * all.
+     * Checks a failed reservation. On some machines, the RAM for tags is lent to data, and a fault must reserve it
+     * block by block. If a block cannot be reserved, the errno must fit the cause, and the fault must end. The
+     * exception is a busy block: the fault tries that {@link Storage#TRIES} times in all.
      */
     private static void checkReservation(TakenStep step, Checks checks) {
         if (step.op() instanceof Storage.Fail fail && step.call(fail.mm()) instanceof Call.Reserving call) {
-            Call next =
+            Call callAfter =
                     step.after().alive(fail.mm()) ? step.after().mm(fail.mm()).call() : null;
-            boolean isReported = switch (fail.why()) {
+            boolean errnoFits = switch (fail.why()) {
                 case BUSY -> step.failed() && !step.failedWith(Errno.EINTR);
                 case SIGNAL -> step.failedWith(Errno.EINTR);
                 case NOMEM -> step.failedWith(Errno.ENOMEM);
@@ -175,9 +174,8 @@ final class FailureInvariants {
             int tries = call.tries() + 1;
             boolean retries = fail.why() == Storage.Why.BUSY && tries < Storage.TRIES;
             Call retriedCall = new Call.Reserving(call.va(), call.page(), call.next(), tries, call.allocating());
-            // After a retry the call in progress must be the same, with one more try counted. Otherwise it must be
-            // gone.
-            checks.expect(isReported && Objects.equals(next, retries ? retriedCall : null), fail.mm());
+            // For a retry, the same call must go on, with one more try counted. Otherwise the call must have ended.
+            checks.expect(errnoFits && Objects.equals(callAfter, retries ? retriedCall : null), fail.mm());
         }
     }
 
@@ -199,6 +197,7 @@ final class FailureInvariants {
             return;
         }
         step.forChangedMms((id, old, now) -> {
+            // Look for a COW fault (Copying) or a swap fault that has ended in this step.
             if (old.call() instanceof Call.Copying fault && now.call() == null) {
                 Pte.Present entry = old.present(fault.va());
                 boolean pteChanged = entry == null || !entry.page().equals(fault.from()) || entry.prot() != Prot.RO;
@@ -222,7 +221,7 @@ final class FailureInvariants {
         }
         List<Pfn> pagesToMap = m.mappingsOfFolio(page) == 0 ? m.pagesOf(page) : List.of(page);
         for (Pfn subpage : pagesToMap) {
-            // Each page needs its swap entry as far from the faulting address as the page is from the faulting page.
+            // The pages, their addresses and their slots must all be consecutive: page + 1 needs slot + 1 at va + 1.
             int distance = subpage.index() - page.index();
             int index = fault.va().index() + distance;
             if (index < 0 || index >= m.bounds().vas()) {

@@ -8,17 +8,18 @@ import dev.pagetwin.spec.Result;
 import java.util.Set;
 
 /**
- * A named property that must hold in every state, or for every step. A declaration is a chain of calls:
+ * A named property that must hold in every state of the model, or for every step. An invariant is declared by a chain
+ * of calls:
  *
  * <p>{@code Invariant.named(name).says(sentence).harm(text).onKernels(check).checkedBy(rule)}
  *
- * <p>The rule calls {@link Checks#expect} once for each place to which the property applies. {@link Invariants} lists
- * all declarations.
+ * <p>The <em>rule</em> is the code that checks the property. It calls {@link Checks#expect} once for each place to
+ * which the property applies, such as each present PTE. {@link Invariants} lists all declarations.
  *
  * @param sentence the property in one positive sentence
- * @param harm the user-visible effect of a violation, with {@code {0}} and {@code {1}} for its location; empty if there
- *     is no immediate effect. This text is the headline of a report, so it must be true of every run that breaks the
- *     property. Therefore it must not name a particular system call or store
+ * @param harm what a user would see if the property were broken; empty if there is no immediate effect. {@code {0}} and
+ *     {@code {1}} stand for the place, as in {@code "{0} reads wrong data at {1}"}. This text is the headline of every
+ *     report of a violation, whatever its cause, so it must not name a particular system call or store
  * @param risk like {@code harm}, for damage that has not happened yet but may follow; empty if none
  * @param onKernels how the property is checked on a real kernel, or why it is not
  */
@@ -30,15 +31,15 @@ public record Invariant(
         Set<Attribute> attributes,
         KernelCheck onKernels,
         Rule rule) {
-    /** A fact about an invariant that changes how it is tested. */
+    /** A trait of an invariant that changes how it is tested. */
     public enum Attribute {
         /**
-         * The rule counts the users of each page or swap slot, which takes quadratic time. It reads only mappings and
-         * counters, which do not depend on the design under test. So in a large state, the checker skips the rule if it
-         * already knows that the mappings and counters equal those of the specification.
+         * The rule counts the users of each page or swap slot, which takes quadratic time. The checker may skip the
+         * rule in a large state, if the implementation's mappings and counters are known to equal the specification's.
+         * That is safe, because the rule reads only mappings and counters, which do not depend on how tags are saved.
          */
         COUNTS_HOLDERS,
-        /** A violation may leak memory, so its replay on a kernel includes the slow leak check. */
+        /** A violation may leak memory. So when it is replayed on a real kernel, the slow check for leaks runs too. */
         SHOWS_AS_LEAK,
         /** A violation makes a process read a wrong value, which a C reproducer can detect. */
         SHOWS_AS_WRONG_READ
@@ -49,15 +50,17 @@ public record Invariant(
      */
     public sealed interface Rule {}
 
-    /** The rule of a property of states. */
+    /**
+     * The rule of a property of states. {@code accounting} has the reference counts and the like of state {@code m}.
+     */
     @FunctionalInterface
     public non-sealed interface StateRule extends Rule {
         void judge(Machine m, Accounting accounting, Checks checks);
     }
 
     /**
-     * The rule of a property of steps. It runs for each transition of a search, so it should skip the parts of the
-     * state that have not changed.
+     * The rule of a property of steps. It runs for every step that a search tries, so for speed it should skip the
+     * parts of the state that have not changed.
      */
     @FunctionalInterface
     public non-sealed interface StepRule extends Rule {
@@ -75,7 +78,9 @@ public record Invariant(
         }
     }
 
-    /** Applies the rule to a step, if it is about steps. A rejected step is skipped, since it has not happened. */
+    /**
+     * Applies the rule to a step, if it is about steps. Skips a step that did not run because a precondition failed.
+     */
     public void judge(TakenStep step, Checks checks) {
         if (rule instanceof StepRule stepRule && !(step.result() instanceof Result.Rejected)) {
             stepRule.judge(step, checks);
@@ -86,7 +91,7 @@ public record Invariant(
         return new Builder(name, /* sentence= */ "", /* harm= */ "", /* risk= */ "", Set.of());
     }
 
-    /** A declaration in progress. Each method sets the component of {@link Invariant} that it is named after. */
+    /** A declaration in progress. {@code says} sets the sentence, and {@code with} sets the attributes. */
     record Builder(String name, String sentence, String harm, String risk, Set<Attribute> attributes) {
         Builder says(String text) {
             return new Builder(name, text, harm, risk, attributes);

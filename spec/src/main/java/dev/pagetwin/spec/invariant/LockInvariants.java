@@ -23,10 +23,17 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Checks that a step respects the locks that others hold. The model has no lock variables. A {@link Call} in progress
- * stands for {@code mmap_lock} and perhaps a page table lock, {@link FolioLock} names the holder of a folio's lock, and
- * a swapoff owns its swap device. So this class checks that a step does not change the data that one of these implied
- * locks protects.
+ * Checks that a step does not change data that someone else's lock protects. The model has no lock variables. Instead,
+ * three parts of its state imply a lock:
+ *
+ * <ul>
+ *   <li>A {@link Call}, which is a system call or fault in progress, holds {@code mmap_lock}, and perhaps a page table
+ *       lock.
+ *   <li>A folio's {@link FolioLock} names the holder of the folio lock, such as reclaim or migration.
+ *   <li>A running swapoff has its swap device to itself.
+ * </ul>
+ *
+ * <p>{@code checks.expect(condition, location...)} records one check.
  */
 final class LockInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("LocksExcludeOthers")
@@ -37,7 +44,8 @@ final class LockInvariants {
                 step.forChangedMms((id, old, now) -> checkCall(id, old, now, checks));
                 checkSwapDevices(step, checks);
                 if (step.op() instanceof Unuse unuse) {
-                    // Swapoff takes mmap_lock for reading, though the model has no Call for it.
+                    // In an Unuse step, swapoff swaps in one PTE. It needs mmap_lock for reading, so no writer may hold
+                    // that lock.
                     checks.expect(!step.before().writeLocked(unuse.mm()), unuse.mm());
                 }
                 if (step.before().folios() != step.after().folios()) {
@@ -52,18 +60,19 @@ final class LockInvariants {
      * and after the step keeps its page.
      */
     private static void checkCall(MmId id, Mm old, Mm now, Checks checks) {
-        Call call = old.call();
-        Call next = now.call();
-        if (call == null) {
+        Call callBefore = old.call();
+        Call callAfter = now.call();
+        if (callBefore == null) {
             return;
         }
-        // The call has ended, or goes on. A swap fault has two stages, SwappingIn and then Installing.
-        boolean isSameCall = next == null
-                || next.getClass() == call.getClass()
-                || call instanceof Call.SwappingIn && next instanceof Call.Installing;
-        checks.expect(isSameCall && (call instanceof Call.Moving || old.vmas().equals(now.vmas())), id);
-        for (Va va : old.ptes().universe()) {
-            if (next != null && call.ptesLocked(va) && next.ptesLocked(va)) {
+        // A swap fault is one call with two stages, SwappingIn and then Installing.
+        boolean endsOrContinues = callAfter == null
+                || callAfter.getClass() == callBefore.getClass()
+                || (callBefore instanceof Call.SwappingIn && callAfter instanceof Call.Installing);
+        boolean isMremap = callBefore instanceof Call.Moving;
+        checks.expect(endsOrContinues && (isMremap || old.vmas().equals(now.vmas())), id);
+        for (Va va : old.ptes().universe()) { // every address
+            if (callAfter != null && callBefore.ptesLocked(va) && callAfter.ptesLocked(va)) {
                 boolean hasSamePage = Objects.equals(old.page(va), now.page(va));
                 boolean hasSamePresence = (old.present(va) == null) == (now.present(va) == null);
                 checks.expect(hasSamePage && hasSamePresence, id, va);
@@ -72,39 +81,41 @@ final class LockInvariants {
     }
 
     /**
-     * Checks a folio that is locked both before and after the step. The lock must keep its holder, except that pageout
-     * and migration may hand it to their next stage. Only the holder may change the folio's swap slot, or clear its
-     * dirty or lazyfree flag.
+     * Checks a folio that is locked both before and after the step. The lock must keep its holder. Only the holder may
+     * change the folio's swap slot, or clear its dirty or lazyfree flag.
      */
     private static void checkFolio(TakenStep step, Pfn head, Folio old, Checks checks) {
         Folio now = step.after().folios().get(head);
         if (!old.locked() || now == null || !now.locked() || now.equals(old)) {
             return;
         }
+        // Two steps may pass the lock on: Writepage hands a shmem page from PAGEOUT to RECLAIM, and SoftOffline hands
+        // the source of a migration from MIGRATION to OFFLINE.
         boolean passesLockOn = (old.lock() == FolioLock.PAGEOUT && step.op() instanceof Pageout.Writepage)
                 || (old.lock() == FolioLock.MIGRATION && step.op() instanceof SoftOffline);
         boolean keepsHolder = now.lock() == old.lock();
+        // Writeback and the move of a migration are steps of the lock's holder, so they may change the folio.
         boolean isHoldersStep = step.op() instanceof Reclaim.Writeback || step.op() instanceof Migrate.Move;
-        boolean isUndisturbed = Objects.equals(old.slot(), now.slot())
-                && (now.dirty() || !old.dirty())
-                && (now.lazyFree() || !old.lazyFree());
+        boolean losesDirty = old.dirty() && !now.dirty();
+        boolean losesLazyFree = old.lazyFree() && !now.lazyFree();
+        boolean isUndisturbed = Objects.equals(old.slot(), now.slot()) && !losesDirty && !losesLazyFree;
         checks.expect(passesLockOn || (keepsHolder && (isHoldersStep || isUndisturbed)), head);
     }
 
     /** A swapoff owns its swap device from start to end, and only one swapoff runs at a time. */
     private static void checkSwapDevices(TakenStep step, Checks checks) {
         IdMap<SwapDeviceId, SwapDeviceState> devices = step.before().devices();
-        if (step.op() instanceof Swapoff call) {
+        if (step.op() instanceof Swapoff start) {
             checks.expect(
-                    devices.at(call.device()) == SwapDeviceState.ON
+                    devices.at(start.device()) == SwapDeviceState.ON
                             && !step.before().swapoffRunning(),
-                    call.device());
-        } else if (step.op() instanceof Swapon call) {
-            checks.expect(devices.at(call.device()) == SwapDeviceState.OFF, call.device());
-        } else if (step.op() instanceof Swapoff.Finish call) {
-            checks.expect(devices.at(call.device()) == SwapDeviceState.IN_SWAPOFF, call.device());
-        } else if (step.op() instanceof Swapoff.Interrupt call) {
-            checks.expect(devices.at(call.device()) == SwapDeviceState.IN_SWAPOFF, call.device());
+                    start.device());
+        } else if (step.op() instanceof Swapon swapon) {
+            checks.expect(devices.at(swapon.device()) == SwapDeviceState.OFF, swapon.device());
+        } else if (step.op() instanceof Swapoff.Finish finish) {
+            checks.expect(devices.at(finish.device()) == SwapDeviceState.IN_SWAPOFF, finish.device());
+        } else if (step.op() instanceof Swapoff.Interrupt interrupt) {
+            checks.expect(devices.at(interrupt.device()) == SwapDeviceState.IN_SWAPOFF, interrupt.device());
         }
     }
 }

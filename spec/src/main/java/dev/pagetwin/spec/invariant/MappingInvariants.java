@@ -13,15 +13,16 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Invariants of PMD mappings and of mappings of shmem. The model stores a PMD mapping as a <em>leaf</em> at its first
- * address, plus one PTE for each of its pages, so those PTEs must agree.
+ * Invariants of PMD mappings and of mappings of shmem. The model stores a PMD mapping as one PTE for each of its pages,
+ * plus an entry in {@code leaves()} at its first address. That entry, the <em>leaf</em>, gives the mapping's size.
  *
- * <p>In the rules, {@code m} is the state, and {@code checks.expect(holds, location...)} records one check. Only a
- * shared VMA has an {@code offset} in the shmem file.
+ * <p>In the checks, {@code m} is the state, and {@code checks.expect(condition, location...)} records one check. In the
+ * text of {@code risk}, the location replaces {@code {0}} and {@code {1}}. {@code onKernels} says how the invariant is
+ * checked on a real kernel.
  */
 final class MappingInvariants {
     static final List<Invariant> ALL = List.of(
-            // Operations treat a PMD mapping as a unit, so it must not cover unrelated pages.
+            // The kernel treats a PMD mapping as a unit, so it must not cover unrelated pages.
             Invariant.named("PmdMapsOneFolio")
                     .says("A PMD mapping covers one whole folio, in order, with uniform attributes, in one VMA.")
                     .onKernels(KernelCheck.PAGES)
@@ -40,11 +41,11 @@ final class MappingInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.mms()
                                 .forEach((id, mm) -> mm.vmas().forEach((va, vma) -> {
-                                    var offset = vma.offset();
-                                    var page = mm.page(va);
+                                    var offset = vma.offset(); // in the shmem file; null for a private VMA
+                                    var page = mm.page(va); // of a present PTE or a migration entry; else null
                                     if (offset != null && page != null) {
-                                        // A migration entry still names the old page after the page cache has got the
-                                        // new page, so compare the page that the entry will map.
+                                        // During migration, the page cache gets the new page while the migration entry
+                                        // still names the old page. So compare the page that the entry will map.
                                         checks.expect(
                                                 Objects.equals(
                                                         m.migrationTarget(page),
@@ -58,13 +59,13 @@ final class MappingInvariants {
             // shmem swap-in frees the slot at once, so the slot must have no other user.
             Invariant.named("ShmemSlotHasOneUser")
                     .says("A shmem swap slot has exactly one user.")
-                    .with(Attribute.COUNTS_HOLDERS)
+                    .with(Attribute.COUNTS_HOLDERS) // marks a check that is slow because it counts users
                     .onKernels(KernelCheck.SWAP_SLOTS)
                     .checkedBy((m, accounting, checks) -> {
                         m.file().entries().forEach((offset, entry) -> {
-                            if (entry instanceof FileEntry.Swapped s) {
-                                // users() is the swap count.
-                                checks.expect(m.users(s.slot()) == 1, offset);
+                            if (entry instanceof FileEntry.Swapped swapped) {
+                                int swapCount = m.users(swapped.slot());
+                                checks.expect(swapCount == 1, offset);
                             }
                         });
                     }),
@@ -105,11 +106,11 @@ final class MappingInvariants {
         return true;
     }
 
-    /** Returns a copy of the PTE that maps the frame {@code pages} frames further on. */
-    private static Pte withPageAdvanced(Pte pte, int pages) {
+    /** Returns the PTE with its PFN increased by {@code distance}. A PTE without a PFN is returned unchanged. */
+    private static Pte withPageAdvanced(Pte pte, int distance) {
         if (pte instanceof Pte.Present p) {
-            return new Pte.Present(p.page().plus(pages), p.prot(), p.tagged(), p.dirty(), p.age(), p.waits());
+            return new Pte.Present(p.page().plus(distance), p.prot(), p.tagged(), p.dirty(), p.age(), p.waits());
         }
-        return pte instanceof Pte.Migration e ? new Pte.Migration(e.page().plus(pages), e.kind(), e.dirty()) : pte;
+        return pte instanceof Pte.Migration e ? new Pte.Migration(e.page().plus(distance), e.kind(), e.dirty()) : pte;
     }
 }

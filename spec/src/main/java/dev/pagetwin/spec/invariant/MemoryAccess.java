@@ -21,11 +21,11 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The load or store that a step makes, whichever operation it is: an access by a CPU, a device behind the SMMU, the
- * kernel or a tracer. The invariants use it to treat all these operations alike.
+ * The load or store that a step of the model makes. Many kinds of step access memory: those of a CPU, of a device
+ * behind the SMMU, of the kernel (GUP) and of ptrace. This record describes them all in one form, for the invariants.
  *
- * @param isTagAccess whether it reads or writes tags, and not data
- * @param store the change of the page's content, or null for a load
+ * @param isTagAccess true if it reads or writes tags, false if data
+ * @param store for a store, the function from the page's old content to its new content; null for a load
  */
 record MemoryAccess(
         MmId mm, Va va, boolean isTagAccess, @Nullable UnaryOperator<Content> store) {
@@ -44,6 +44,7 @@ record MemoryAccess(
         if (op instanceof Load load) {
             return dataLoad(load.mm(), load.va());
         }
+        // A Touch is a load that also sets the PTE's access flag.
         if (op instanceof Age.Touch load) {
             return dataLoad(load.mm(), load.va());
         }
@@ -56,7 +57,7 @@ record MemoryAccess(
                 : null;
     }
 
-    /** Returns the store that the operation makes, or null. A page has {@code granules} tags. */
+    /** Returns the store that the operation makes, or null. A page has {@code granules} granules, each with one tag. */
     private static @Nullable MemoryAccess store(Op op, int granules) {
         if (op instanceof Store store) {
             return dataStore(store.mm(), store.va(), store.data());
@@ -67,6 +68,7 @@ record MemoryAccess(
         if (op instanceof GupWrite store) {
             return dataStore(store.mm(), store.va(), store.data());
         }
+        // STG is the instruction that stores one tag, and Poke does the same through ptrace.
         if (op instanceof Stg store) {
             return tagStore(
                     store.mm(), store.va(), old -> retagged(old, store.granule(), store.granule() + 1, store.tag()));
@@ -82,6 +84,7 @@ record MemoryAccess(
                     store.va(),
                     old -> retagged(old, span.first(granules), span.end(granules), store.tag()));
         }
+        // TagHeap tags the whole page as a heap allocator would: neighbouring objects get different tags.
         if (op instanceof TagHeap store) {
             return tagStore(
                     store.mm(), store.va(), old -> Tags.of(HeapTags.of(granules, store.objects(), store.tag())));

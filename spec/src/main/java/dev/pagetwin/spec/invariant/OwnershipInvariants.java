@@ -13,9 +13,13 @@ import java.util.List;
  * pinned has one owner. Pages of the shmem file, for which {@code m.file().holds(page)} is true, are shared on purpose
  * and exempt.
  *
- * <p>{@link PteWalker} visits the PTEs of one kind. {@code m.migrationTarget(page)} is the page that a migration entry
- * will map, and {@code m.users(slot)} is the swap count. {@code checks.expect(holds, mm, va)} records one check. If it
- * fails, {@code mm} and {@code va} replace {@code {0}} and {@code {1}} in the text of {@code risk} or {@code harm}.
+ * <p>In the checks, {@code m} is the state, and {@link PteWalker} visits all PTEs of one kind.
+ * {@code m.migrationTarget(page)} is the page that a migration entry will map, and {@code m.users(slot)} is the swap
+ * count.
+ *
+ * <p>{@code checks.expect(condition, mm, va)} records one check. If it fails, {@code mm} and {@code va} replace
+ * {@code {0}} and {@code {1}} in the text of {@code risk} or {@code harm}. {@code COUNTS_HOLDERS} marks a check that is
+ * slow because it counts a page's users, and {@code onKernels} says how an invariant is checked on a real kernel.
  */
 final class OwnershipInvariants {
     static final List<Invariant> ALL = List.of(
@@ -38,7 +42,8 @@ final class OwnershipInvariants {
                         });
                     }),
 
-            // fork relies on PageAnonExclusive to avoid sharing a page that a device writes to.
+            // fork must not share a page that a device may write to, and it looks for such pins only on pages with
+            // PageAnonExclusive. So a writable page needs that flag.
             Invariant.named("WritableMeansExclusive")
                     .says("A writable private PTE maps an exclusive page.")
                     .risk("{0} can write to its page at {1}, which is not marked exclusive")
@@ -70,7 +75,8 @@ final class OwnershipInvariants {
                         });
                         PteWalker.swapped(m, (mm, va, entry, stored) -> {
                             if (entry.exclusive()) {
-                                // If the slot's page is in the swap cache, its PTEs are owners too.
+                                // The owners are the slot's swap entries. If the slot has a page in the swap cache, the
+                                // PTEs of that page are owners too.
                                 Pfn cached = m.cachedAt(entry.slot());
                                 int owners = cached == null ? m.users(entry.slot()) : countOwners(m, cached);
                                 checks.expect(owners == 1, mm, va);
@@ -78,7 +84,8 @@ final class OwnershipInvariants {
                         });
                     }),
 
-            // COW of a pinned page would leave the device with a page that the process no longer maps.
+            // A write fault would copy a page that is not exclusive. The device that has pinned the page would then use
+            // a page that the process no longer maps.
             Invariant.named("PinnedPageIsExclusive")
                     .says("A pinned private page that is mapped is exclusive.")
                     .risk("the page of {0} at {1} is pinned, but not marked exclusive")

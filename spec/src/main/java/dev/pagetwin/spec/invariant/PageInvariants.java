@@ -8,8 +8,12 @@ import dev.pagetwin.spec.state.Pfn;
 import java.util.List;
 
 /**
- * Invariants of page frames: a page is allocated while it is mapped or migrates, and blank once it is free.
- * {@link PteWalker} visits the PTEs of one kind, and {@code checks.expect(holds, location)} records one check.
+ * Invariants of page frames: a page is allocated while it is mapped or being migrated, and blank once it is free.
+ *
+ * <p>In the checks, {@code m} is the state, and {@link PteWalker} visits all PTEs of one kind.
+ * {@code checks.expect(condition, location...)} records one check. If it fails, the location replaces {@code {0}} and
+ * {@code {1}} in the text of {@code risk} or {@code harm}. {@code onKernels} says how an invariant is checked on a real
+ * kernel.
  */
 final class PageInvariants {
     static final List<Invariant> ALL = List.of(
@@ -19,9 +23,9 @@ final class PageInvariants {
                     .risk("the next owner of page frame {0} may see stale content")
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
-                        m.pages().forEach((id, page) -> {
-                            if (m.free(id)) {
-                                checks.expect(page.equals(m.blank()), id);
+                        m.pages().forEach((pfn, page) -> {
+                            if (m.free(pfn)) {
+                                checks.expect(page.equals(m.blank()), pfn);
                             }
                         });
                     }),
@@ -33,14 +37,15 @@ final class PageInvariants {
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> checks.expect(!m.free(entry.page()), mm, va));
-                        m.file().entries().forEach((offset, entry) -> {
-                            if (entry instanceof FileEntry.Resident r) {
-                                checks.expect(!m.free(r.page()), offset);
+                        m.file().entries().forEach((offset, entry) -> { // the model's one shmem file
+                            if (entry instanceof FileEntry.Resident resident) {
+                                checks.expect(!m.free(resident.page()), offset);
                             }
                         });
                     }),
 
-            // Only the folio lock keeps a migrating page alive, and faults on the migration entry wait for that lock.
+            // A migration entry holds no reference, so only the folio lock keeps its page alive. A fault on the entry
+            // waits for that lock. In the model, the lock records who holds it.
             Invariant.named("MigrationEntryPageIsLocked")
                     .says("A migration entry points to a page that migration has locked.")
                     .harm("{0} waits forever at {1}: the migration entry is never removed")
@@ -52,7 +57,8 @@ final class PageInvariants {
                         });
                     }),
 
-            // A migration destination without a source stays locked; with two, both pages end up in one frame.
+            // A destination without a source would stay locked forever. A destination with two sources would get the
+            // contents of both.
             Invariant.named("DestinationHasOneSource")
                     .says("A migration destination has exactly one source.")
                     .harm("page frame {0} leaks: it is a migration destination without a source")
@@ -61,7 +67,7 @@ final class PageInvariants {
                         m.folios().forEach((page, folio) -> {
                             if (folio.lock() == FolioLock.DESTINATION) {
                                 int sources = m.folios().count(source -> {
-                                    Destination to = source.to();
+                                    Destination to = source.to(); // where this folio migrates to, or null
                                     return source.lock() == FolioLock.MIGRATION
                                             && to != null
                                             && to.page().equals(page);

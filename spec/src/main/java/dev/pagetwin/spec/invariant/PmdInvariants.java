@@ -13,8 +13,12 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks that a THP does not lose its PMD mapping (a <em>leaf</em> in the state) without need. The PTEs that replace a
- * PMD mapping map the same pages, so no invariant of states would see the loss.
+ * Checks that the PMD mapping of a THP is split into PTEs only if that is necessary. The PTEs map the same pages as the
+ * PMD did, so the state after a needless split looks correct. This invariant therefore compares the states before and
+ * after each step.
+ *
+ * <p>The model stores a PMD mapping as one PTE for each page, plus an entry in {@code leaves()} at its first address. A
+ * split removes only that entry. A <em>call</em> is a system call in progress, which may take several steps.
  */
 final class PmdInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("PmdIsSplitOnlyIfNeeded")
@@ -22,9 +26,10 @@ final class PmdInvariants {
                     "A PMD mapping is split only on request, to copy a pinned folio, or by a call that treats its pages differently or misaligns them.")
             .onKernels(KernelCheck.NEEDS_STEPS)
             .checkedOnSteps((step, checks) -> step.forChangedMms((id, old, now) -> {
-                if (old.leaves() != now.leaves()) {
+                if (old.leaves() != now.leaves()) { // states are immutable, so the same object means no change
                     old.leaves().forEach((va, leaf) -> {
-                        if (!now.leaves().has(va) && now.ptes().has(va)) {
+                        boolean wasSplit = !now.leaves().has(va) && now.ptes().has(va);
+                        if (wasSplit) {
                             checks.expect(isRequested(step, id, va) || needsSplit(now, va, leaf.pages()), id, va);
                         }
                     });
@@ -45,8 +50,9 @@ final class PmdInvariants {
     }
 
     /**
-     * Whether the pages now lie in different VMAs, are treated differently by the call in progress, or are about to
-     * move to an address that is misaligned for a PMD.
+     * Whether the pages cannot stay in one PMD mapping. There are three reasons: they now lie in different VMAs, the
+     * call in progress will not treat them all alike, or mremap will move them to an address that is misaligned for a
+     * PMD.
      */
     private static boolean needsSplit(Mm mm, Va first, int pages) {
         for (int i = 1; i < pages; i++) {
@@ -61,15 +67,22 @@ final class PmdInvariants {
                 && (first.index() + MoveRanges.distance(move)) % pages != 0;
     }
 
-    /**
-     * What a call in progress has yet to do with a PTE. REPLACED is the destination of an mremap. It differs from
-     * ZAPPED, because mremap unmaps its destination and its truncated tail separately.
-     */
+    /** What a call in progress has yet to do with a PTE. */
     private enum PendingChange {
+        /** Nothing. */
         KEPT,
+        /** mprotect will change it. */
         PROTECTED,
+        /**
+         * The call will unmap it. The call is munmap, exit, {@code MADV_DONTNEED}, or an mremap that cuts off a tail.
+         */
         ZAPPED,
+        /** mremap will move it. */
         MOVED,
+        /**
+         * mremap will unmap it, because it lies in the destination. This is not the same as {@link #ZAPPED},
+         * because mremap unmaps the destination and the tail separately.
+         */
         REPLACED
     }
 
@@ -80,9 +93,11 @@ final class PmdInvariants {
         if (call instanceof Call.Zapping zapping && va.isBetween(zapping.first(), zapping.last())) {
             return PendingChange.ZAPPED;
         }
+        // The old range of an mremap. If the range shrinks, its tail is unmapped instead of moved.
         if (call instanceof Call.Moving move && va.isIn(move.from(), move.len())) {
             return MoveRanges.isUnmapped(move, va) ? PendingChange.ZAPPED : PendingChange.MOVED;
         }
+        // Outside its old range, mremap unmaps only its destination.
         return call instanceof Call.Moving move && MoveRanges.isUnmapped(move, va)
                 ? PendingChange.REPLACED
                 : PendingChange.KEPT;

@@ -27,7 +27,11 @@ final class PteWalker {
         void visit(MmId mm, Va va, P entry, Content stored);
     }
 
-    /** Visitor for the content behind a non-present PTE or a shmem offset. */
+    /**
+     * Visitor for a page that is not reached through a present PTE. {@code owner} and {@code at} name the page in
+     * reports: a process and an address, or "somebody" and an offset in the shmem file. {@code restored} is the content
+     * that a fault would bring back.
+     */
     interface NonPresentVisitor {
         void visit(Object owner, Id at, Page restored, Content stored);
     }
@@ -36,6 +40,7 @@ final class PteWalker {
         visitAll(m, Pte.Present.class, visitor);
     }
 
+    /** Visits the PTEs that map the zero page. {@link #present} leaves these out. */
     static void zero(Machine m, Visitor<Pte.Zero> visitor) {
         visitAll(m, Pte.Zero.class, visitor);
     }
@@ -49,14 +54,14 @@ final class PteWalker {
     }
 
     private static <P extends Pte> void visitAll(Machine m, Class<P> kind, Visitor<P> visitor) {
-        for (int mm = 0; mm < m.bounds().mms(); mm++) {
-            MmId id = MmId.of(mm);
+        for (int mmIndex = 0; mmIndex < m.bounds().mms(); mmIndex++) {
+            MmId id = MmId.of(mmIndex);
             Mm space = m.mms().get(id);
             if (space == null || space.ptes().isEmpty()) {
                 continue;
             }
-            for (int page = 0; page < m.bounds().vas(); page++) {
-                Va va = Va.of(page);
+            for (int vaIndex = 0; vaIndex < m.bounds().vas(); vaIndex++) {
+                Va va = Va.of(vaIndex);
                 Pte pte = space.ptes().get(va);
                 if (pte != null && pte.getClass() == kind) {
                     visitor.visit(id, va, kind.cast(pte), m.stored(id, va));
@@ -73,18 +78,19 @@ final class PteWalker {
         swapped(m, (mm, va, entry, stored) -> visitor.visit(mm, va, afterSwapIn(m, entry.slot()), stored));
         migrating(m, (mm, va, entry, stored) -> visitor.visit(mm, va, m.page(m.migrationTarget(entry.page())), stored));
         m.mms().forEach((id, mm) -> {
+            // An Installing fault has removed the swap entry, but has not set the new PTE yet.
             if (mm.call() instanceof Call.Installing fault) {
                 visitor.visit(id, fault.va(), m.page(fault.page()), m.stored(id, fault.va()));
             }
         });
-        // A shmem page belongs to no single process, so reports call its owner "somebody". The ghost of the file is the
-        // content that was last stored.
+        // A shmem page belongs to no single process, so reports call its owner "somebody". ghost() records the content
+        // that was last stored at each offset.
         m.file().entries().forEach((offset, entry) -> {
             Content stored = m.file().ghost().at(offset);
-            if (entry instanceof FileEntry.Resident r) {
-                visitor.visit("somebody", offset, m.page(r.page()), stored);
-            } else if (entry instanceof FileEntry.Swapped s) {
-                visitor.visit("somebody", offset, afterSwapIn(m, s.slot()), stored);
+            if (entry instanceof FileEntry.Resident resident) {
+                visitor.visit("somebody", offset, m.page(resident.page()), stored);
+            } else if (entry instanceof FileEntry.Swapped swapped) {
+                visitor.visit("somebody", offset, afterSwapIn(m, swapped.slot()), stored);
             }
         });
     }

@@ -14,11 +14,13 @@ import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
 
 /**
- * {@code zap_pte_range}, the second half of munmap, exit and {@code MADV_DONTNEED}. {@link #begin} records the range in
- * {@code k.calls}. Each {@link #zap} then clears one PTE and releases its page or slot, until the range is empty.
+ * Clears the PTEs of a range for munmap, exit and {@code MADV_DONTNEED}, as {@code zap_pte_range} does. The work takes
+ * several steps, and other kernel code may run between them. {@link #begin} records the range in {@code k.calls}, the
+ * table of system calls in progress. Each {@link #zap} then clears one PTE or PMD and releases its page or swap slot,
+ * until the range is empty.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.mms} holds the address spaces, and {@code k.arch} is the
+ * architecture's code. The small protected methods exist so that a subclass can override them to plant a bug.
  */
 public class Zap extends KernelPath implements Zapper {
     public Zap(Core k) {
@@ -27,6 +29,7 @@ public class Zap extends KernelPath implements Zapper {
 
     @Override
     public long zap(int mm) {
+        // The rejection is null if this address space has a zap in progress.
         Rejection rejection = k.guards.inCall(mm, CallKind.ZAPPING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -51,6 +54,7 @@ public class Zap extends KernelPath implements Zapper {
 
     @Override
     public void begin(int mm, @VpnNo int first, @VpnNo int last, ZapReason reason) {
+        // Split any PMD mapping that lies only partly in the range.
         k.pmd.splitAcross(mm, first, last);
         if (reason != ZapReason.DONTNEED) {
             k.mms.removeVmas(mm, first, last - first + 1);
@@ -84,9 +88,10 @@ public class Zap extends KernelPath implements Zapper {
 
     /** Clears one PTE of any kind, and releases what it referred to. */
     protected void zapOnePte(int mm, @VpnNo int va, ZapReason reason) {
+        // Tell the architecture's code that the PTE is about to be cleared.
         k.arch.zapPte(mm, va, k.mms.pte(mm, va));
         long pte = clear(mm, va, reason);
-        // Note that a page pinned at this address is no longer mapped here.
+        // If a page was pinned through this address, record that the address no longer maps it.
         k.mms.displacePin(mm, va);
         if (PteCodec.isPresent(pte)) {
             zapPresent(pte, PteCodec.pfn(pte));
@@ -97,14 +102,14 @@ public class Zap extends KernelPath implements Zapper {
         }
     }
 
-    /** {@code ptep_get_and_clear_full}. */
+    /** Clears the PTE, and returns its old value ({@code ptep_get_and_clear_full}). */
     protected long clear(int mm, @VpnNo int va, ZapReason reason) {
         return k.mms.clearPte(mm, va);
     }
 
     @Override
     public void zapPresent(long pte, @PfnNo int pfn) {
-        if (k.cache.holds(pfn)) {
+        if (k.cache.holds(pfn)) { // a shmem page, in the page cache
             keepDirty(pte, pfn);
         }
         removeRmap(pfn);
