@@ -6,17 +6,19 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One address space, as an immutable value: each {@code with} method returns a changed copy. The maps are keyed by
- * virtual page ({@link Va}), and {@code universe()} lists all virtual pages.
+ * One address space ({@code mm_struct}), as an immutable value: each {@code with} method returns a changed copy. An
+ * address ({@link Va}) is the number of a virtual page. All maps are keyed by address, and a map's {@code universe()}
+ * lists every possible address.
  *
- * @param vmas the VMA attributes of each mapped page
+ * @param vmas the VMA attributes of each page that lies in a VMA
  * @param ptes the PTEs that are not empty
- * @param ghost the <em>expected content</em>: the data and tags that the process last stored, and so must read back. A
- *     kernel has no such state; the invariants compare memory with it. Each page of a private VMA has an entry. During
- *     a munmap, the entry stays until the page's PTE is cleared. For shmem see {@link SharedFile}
+ * @param ghost the data and tags that the process last stored in each page of a private VMA, and so must read back. A
+ *     kernel has no such state; the invariants compare memory with it. During a munmap, an entry stays until the
+ *     page's PTE is cleared. {@link SharedFile} keeps the same record for shmem
  * @param call the system call or fault in progress, or null
- * @param pins the pinned pages, by their address when they were pinned
- * @param leaves the PMD mappings, by first page. Each of their pages also has an entry in {@code ptes}
+ * @param pins the pinned pages, keyed by the address through which they were pinned
+ * @param leaves the PMD mappings ({@code pmd_leaf}), keyed by their first address. A PMD mapping is only a mark on a
+ *     range: each page of the range still has its own entry in {@code ptes}
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Mm(
@@ -36,12 +38,12 @@ public record Mm(
         this(vmas, ptes, ghost, call, pins, IdMap.empty(ptes.universe()));
     }
 
-    /** An address space without pins. */
+    /** An address space without pins or PMD mappings. */
     public Mm(IdMap<Va, Vma> vmas, IdMap<Va, Pte> ptes, IdMap<Va, Content> ghost, @Nullable Call call) {
         this(vmas, ptes, ghost, call, IdMap.empty(ptes.universe()));
     }
 
-    /** An address space with nothing mapped. */
+    /** An address space with nothing mapped; {@code vas} lists every possible address. */
     public static Mm empty(List<Va> vas) {
         return new Mm(IdMap.empty(vas), IdMap.empty(vas), IdMap.empty(vas), /* call= */ null);
     }
@@ -80,7 +82,7 @@ public record Mm(
         return new Mm(vmas, ptes, ghost, call, pins, leaves.without(first));
     }
 
-    /** The first page of the PMD mapping that covers this address, or null. */
+    /** The first address of the PMD mapping that covers {@code va}, or null if none does. */
     public @Nullable Va leafOf(Va va) {
         // Search downwards for the nearest PMD mapping. Only that mapping can cover the address.
         for (int i = va.index(); i >= 0 && !leaves.isEmpty(); i--) {
@@ -92,7 +94,7 @@ public record Mm(
         return null;
     }
 
-    /** Whether a PMD mapping or a PMD migration entry covers the address. */
+    /** Whether a PMD mapping covers the address. During a migration, the mapping stands for a PMD migration entry. */
     public boolean pmdMapped(Va va) {
         return leafOf(va) != null;
     }
@@ -103,8 +105,9 @@ public record Mm(
         if (first == null) {
             return List.of(va);
         }
-        return leaves.universe()
-                .subList(first.index(), first.index() + leaves.at(first).pages());
+        List<Va> allAddresses = leaves.universe();
+        int end = first.index() + leaves.at(first).pages();
+        return allAddresses.subList(first.index(), end);
     }
 
     /** If a page was pinned through this address, records that the address no longer maps that page. */
@@ -132,7 +135,7 @@ public record Mm(
         return pte instanceof Pte.Migration e ? e.page() : null;
     }
 
-    /** How many PTEs map a page of the aligned group of 2^order frames that contains this page. */
+    /** How many PTEs map any frame of a group: the aligned 2^order frames that include {@code page}. */
     public int mappings(Pfn page, int order) {
         int count = 0;
         for (Object pte : ptes.byIndex()) {
@@ -155,7 +158,7 @@ public record Mm(
         return count;
     }
 
-    /** The address of the first non-empty PTE from {@code first} to {@code last}, or null. */
+    /** The address of the first non-empty PTE from {@code first} to {@code last} inclusive, or null. */
     public @Nullable Va firstPopulated(Va first, Va last) {
         for (int i = first.index(); i <= last.index(); i++) {
             if (ptes.has(Va.of(i))) {

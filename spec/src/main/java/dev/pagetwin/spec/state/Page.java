@@ -5,17 +5,22 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The content of a page frame. Invalid tags are stored as zero, so equivalent pages are equal.
+ * The content and flags of a page frame. If the tags are not valid they are stored as zero, so that leftover tags
+ * cannot make two pages unequal.
  *
  * @param data the data, one value for the whole page
- * @param tags the tags; zero unless TAGGED
- * @param tagState whether the tags are valid
+ * @param tags one tag for each granule (16 bytes on arm64); all zero unless {@code tagState} is TAGGED
+ * @param tagState whether the tags are undefined (UNTAGGED), being initialised (LOCKED) or valid (TAGGED)
  * @param exclusive {@code PageAnonExclusive}; never set for an unmapped page
- * @param reserved whether dynamic tag storage is reserved for the frame; stays set until the frame is freed
+ * @param reserved whether RAM has been reserved to hold this frame's tags; stays set until the frame is freed. Used
+ *     only with dynamic tag storage, where the kernel lends that RAM to programs while no tags need it
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Page(int data, Tags tags, TagState tagState, boolean exclusive, boolean reserved) {
-    /** The results of {@link #blank}. Sharing them makes thousands of free frames cheap to compare. */
+    /**
+     * A cache for {@link #blank}, indexed by the number of granules. Thousands of free frames then share one object,
+     * and are cheap to compare.
+     */
     private static final @Nullable Page[] BLANKS = new Page[Tags.MAX_GRANULES + 1];
 
     /** A page for which no tag storage is reserved. */
@@ -23,12 +28,12 @@ public record Page(int data, Tags tags, TagState tagState, boolean exclusive, bo
         this(data, tags, tagState, exclusive, /* reserved= */ false);
     }
 
-    /** A page without {@code PageAnonExclusive}. */
+    /** A page without {@code PageAnonExclusive}, for which no tag storage is reserved. */
     public Page(int data, Tags tags, TagState tagState) {
         this(data, tags, tagState, /* exclusive= */ false);
     }
 
-    /** Nothing stored, no tags. */
+    /** An untagged page with zero data. {@code granules} is the number of tags that a page has room for. */
     public static Page blank(int granules) {
         Page blank = BLANKS[granules];
         if (blank == null) {
@@ -46,12 +51,12 @@ public record Page(int data, Tags tags, TagState tagState, boolean exclusive, bo
         return new Page(value, tags, tagState, exclusive, reserved);
     }
 
-    /** The page tagged, with these tags. */
+    /** A copy that has these tags and is TAGGED. */
     public Page withTags(Tags value) {
         return new Page(data, value, TagState.TAGGED, exclusive, reserved);
     }
 
-    /** The page in a state without meaningful tags. */
+    /** A copy whose tags are not valid; {@code state} is UNTAGGED or LOCKED. */
     public Page withoutTags(TagState state) {
         return new Page(data, Tags.zero(tags.granules()), state, exclusive, reserved);
     }

@@ -3,14 +3,17 @@ package dev.pagetwin.spec.state;
 import dev.pagetwin.spec.id.Prot;
 import org.apiguardian.api.API;
 
-/** A page table entry that is not empty. An empty entry ({@code pte_none}) has no object. */
+/**
+ * A page table entry that is not empty. An empty entry ({@code pte_none}) has no object. An anonymous page is called
+ * <em>exclusive</em> if it has {@code PageAnonExclusive}.
+ */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public sealed interface Pte
-        // Searches and reports follow the order of this list. Without the list, javac would choose the order.
+        // pagetwin lists the kinds of PTE in this order. Without the clause, javac would choose the order.
         permits Pte.Present, Pte.Zero, Pte.Migration, Pte.Swap {
-    /** A present PTE, for a normal page or the zero page. */
+    /** A PTE that maps memory: either a normal page ({@link Present}) or the zero page ({@link Zero}). */
     interface Mapped {
-        /** The access permissions; NONE is a present {@code PROT_NONE} PTE. */
+        /** The access permissions. NONE means that the PTE still maps its page, but is {@code PROT_NONE}. */
         Prot prot();
 
         /** Whether the PTE has the tagged memory attribute. */
@@ -24,9 +27,10 @@ public sealed interface Pte
      * @param prot the access permissions; NONE is {@code PROT_NONE}
      * @param tagged whether the PTE has the tagged memory attribute
      * @param dirty the dirty bit
-     * @param age the access flag
-     * @param waits whether the PTE waits for tag storage. It is then {@code PROT_NONE} although its VMA is accessible,
-     *     so that the next access faults and reserves the storage
+     * @param age the access flag ({@code pte_young})
+     * @param waits whether the page still needs RAM to hold its tags. This happens only if the kernel reserves such tag
+     *     storage on demand. A waiting PTE is {@code PROT_NONE} although its VMA is accessible, so that the next access
+     *     faults and reserves the storage
      */
     record Present(Pfn page, Prot prot, boolean tagged, boolean dirty, AccessFlag age, boolean waits)
             implements Pte, Mapped {
@@ -66,10 +70,10 @@ public sealed interface Pte
             return new Present(page, Prot.NONE, tagged, dirty, age, /* waits= */ true);
         }
 
-        /** The migration entry that replaces this PTE. */
+        /** The migration entry that replaces this PTE; {@code exclusive} says whether the page is exclusive. */
         public Migration migrating(boolean exclusive) {
-            Migration.Kind readOnly = exclusive ? Migration.Kind.READ_EXCLUSIVE : Migration.Kind.READ;
-            return new Migration(page, prot.writable() ? Migration.Kind.WRITE : readOnly, dirty);
+            Migration.Kind kindIfReadOnly = exclusive ? Migration.Kind.READ_EXCLUSIVE : Migration.Kind.READ;
+            return new Migration(page, prot.writable() ? Migration.Kind.WRITE : kindIfReadOnly, dirty);
         }
 
         /** Whether tags can be read through the PTE. */
@@ -94,10 +98,10 @@ public sealed interface Pte
     }
 
     /**
-     * A swap entry. Every access faults. fork raises the swap count; mremap moves it unchanged.
+     * A swap entry. Every access faults. fork raises the slot's swap count, and mremap moves the entry unchanged.
      *
      * @param slot the swap slot
-     * @param exclusive whether the page was exclusive, and will be after swap-in
+     * @param exclusive whether the page was exclusive before swap-out, and so will be exclusive again after swap-in
      */
     record Swap(SlotId slot, boolean exclusive) implements Pte {
         /** A copy without the exclusive bit, as after fork. */
@@ -107,11 +111,11 @@ public sealed interface Pte
     }
 
     /**
-     * A migration entry. It holds no reference: the folio lock keeps the page alive. Accesses and faults wait until it
-     * is removed. fork turns it into READ, and mprotect makes it read-only.
+     * A migration entry. The entry holds no reference on its page: the folio lock keeps the page alive. Accesses and
+     * faults wait until the entry is removed. fork changes the entry's kind to READ, and mprotect makes it read-only.
      *
-     * @param page the source page, even after the content has moved
-     * @param kind the permissions of the replaced PTE
+     * @param page the page that is migrated from, even after its content has been copied to the new page
+     * @param kind whether the replaced PTE was writable, and whether its page was exclusive
      * @param dirty whether the replaced PTE was dirty
      */
     record Migration(Pfn page, Kind kind, boolean dirty) implements Pte {
@@ -121,7 +125,7 @@ public sealed interface Pte
             READ,
             /** Read-only; the page is exclusive. */
             READ_EXCLUSIVE,
-            /** Writable if the VMA still allows it; the page is exclusive or shmem. */
+            /** Writable after migration, if the VMA still allows writes. The page is exclusive, or is a shmem page. */
             WRITE
         }
 
@@ -139,7 +143,7 @@ public sealed interface Pte
             return writable() ? new Migration(page, Kind.READ_EXCLUSIVE, dirty) : this;
         }
 
-        /** A copy without the exclusive bit, as after fork. */
+        /** A copy that is neither writable nor exclusive, as after fork. */
         public Migration shared() {
             return new Migration(page, Kind.READ, dirty);
         }

@@ -4,10 +4,13 @@ import java.util.Arrays;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The memory tags of one page: a 4-bit tag for each of its 1 to 4096 granules (16 bytes each on arm64). */
+/**
+ * The memory tags of one page, as an immutable value. A page consists of 1 to 4096 granules (16 bytes each on arm64),
+ * and each granule has a 4-bit tag.
+ */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public final class Tags {
-    /** The granules of a 64K page. */
+    /** The number of granules in a 64K page. */
     public static final int MAX_GRANULES = 4096;
 
     private static final String DIGITS = "0123456789abcdef";
@@ -15,13 +18,14 @@ public final class Tags {
     /** A cache for {@link #zero}, indexed by the number of granules. */
     private static final @Nullable Tags[] ZEROS = new Tags[MAX_GRANULES + 1];
 
+    /** The tag of each granule. */
     private final byte[] granules;
 
     private Tags(byte[] granules) {
         this.granules = granules;
     }
 
-    /** All granules 0. */
+    /** The tags of a page with this many granules, all with tag 0. */
     public static Tags zero(int granules) {
         Tags zero = ZEROS[granules];
         if (zero == null) {

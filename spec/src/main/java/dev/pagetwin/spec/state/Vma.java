@@ -6,12 +6,13 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * VMA attributes, stored per page. A maximal run with equal attributes and consecutive offsets is one
- * {@code vm_area_struct}.
+ * The VMA attributes of one virtual page. The model has no object for a whole VMA: it stores these attributes for each
+ * page. Neighbouring pages belong to the same {@code vm_area_struct} if their attributes are equal, except that shmem
+ * offsets must be consecutive.
  *
  * @param prot the access permissions
- * @param mte whether {@code VM_MTE} is set; once set it stays
- * @param offset the shmem offset, or null for private anonymous memory
+ * @param mte whether {@code VM_MTE} is set, which enables memory tags; the flag is never cleared
+ * @param offset which page of the shmem file is mapped here, or null for private anonymous memory
  * @param locked whether {@code VM_LOCKED} is set: reclaim skips the pages
  * @param dontCopy whether {@code VM_DONTCOPY} is set: a child does not have the VMA
  * @param wipeOnFork whether {@code VM_WIPEONFORK} is set: a child gets an empty VMA
@@ -26,14 +27,14 @@ public record Vma(
 
     /** A VMA of private anonymous memory. */
     public Vma(Prot prot, boolean mte) {
-        this(prot, mte, null);
+        this(prot, mte, /* offset= */ null);
     }
 
     public boolean shared() {
         return offset != null;
     }
 
-    /** The attributes {@code pages} pages further into the same VMA. */
+    /** The attributes of a later page in the same VMA. Only the shmem offset differs: it grows by {@code pages}. */
     public Vma plus(int pages) {
         return offset == null ? this : new Vma(prot, mte, offset.plus(pages), locked, dontCopy, wipeOnFork);
     }
@@ -56,21 +57,22 @@ public record Vma(
         };
     }
 
-    /** The child's VMA after fork, or null. */
+    /** The child's VMA after fork, or null if the child gets none. A child does not inherit {@code VM_LOCKED}. */
     public @Nullable Vma inChild() {
         return dontCopy ? null : withLocked(false);
     }
 
-    /** Whether fork copies PTEs; those of a shared VMA are left to the child's faults. */
+    /** Whether fork copies this VMA's PTEs. For a shared VMA it does not: the child faults the pages in later. */
     public boolean copied() {
         return !shared() && !dontCopy && !wipeOnFork;
     }
 
     /**
-     * The permissions of a PTE that is installed again in this VMA. A private PTE gets no more than it had before,
-     * since its page may need COW. A shared one gets those of the VMA.
+     * The permissions for a PTE in this VMA, such as after migration or mprotect. In a shared VMA, the PTE gets the
+     * VMA's permissions. In a private VMA, they are also limited to {@code privateLimit}, so that the caller can keep a
+     * COW page read-only.
      */
-    public Prot pteProt(Prot before) {
-        return shared() ? prot : prot.min(before);
+    public Prot pteProt(Prot privateLimit) {
+        return shared() ? prot : prot.min(privateLimit);
     }
 }

@@ -8,22 +8,28 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The blocks of tag storage that a range of data pages needs, and for each the pages of the range that use it: what
- * {@code reserve_tag_storage} has to have reserved. The range may begin anywhere and be of any length.
+ * Works out which blocks of tag storage a range of data pages needs, and which pages of the range use each block. These
+ * are the blocks that {@code reserve_tag_storage} must reserve for the range. The range need not be aligned.
+ *
+ * <p>Tag storage is the RAM that holds the tags of the data pages. It is reserved in blocks of one or more pages. A
+ * data page <em>uses</em> the block that holds its tags. All pages are given by frame number, and a block by its first
+ * page.
  */
 public final class Blocks {
-    private final int first;
+    /** The first data page of the range. */
+    private final int firstDataPage;
 
-    /** Maps each block's first page to the data pages that use it, as offsets into the range. */
+    /** For each block, the data pages that use it. Bit {@code i} stands for page {@code firstDataPage + i}. */
     private final SortedMap<Integer, BitSet> users = new TreeMap<>();
 
-    private Blocks(int first) {
-        this.first = first;
+    private Blocks(int firstDataPage) {
+        this.firstDataPage = firstDataPage;
     }
 
     /**
-     * The blocks that these data pages need.
+     * The blocks for the range of {@code pages} data pages that starts at {@code first}.
      *
+     * @param region the layout that says which block holds the tags of each data page
      * @throws IllegalArgumentException if a page is not a data page of the region
      */
     public static Blocks of(Region region, int first, int pages) {
@@ -33,8 +39,9 @@ public final class Blocks {
         }
         Blocks blocks = new Blocks(first);
         for (int page = first; page < first + pages; page++) {
-            int block = region.block(region.tagPage(page));
-            blocks.users.computeIfAbsent(block, fresh -> new BitSet()).set(page - first);
+            int blockStart = region.block(region.tagPage(page));
+            BitSet blockUsers = blocks.users.computeIfAbsent(blockStart, key -> new BitSet());
+            blockUsers.set(page - first);
         }
         return blocks;
     }
@@ -44,16 +51,19 @@ public final class Blocks {
         return Collections.unmodifiableSet(users.keySet());
     }
 
-    /** The pages of the range that use the block that starts here. */
-    public Set<Integer> users(int start) {
-        BitSet set = users.get(start);
-        return set == null ? Set.of() : set.stream().mapToObj(i -> first + i).collect(Collectors.toUnmodifiableSet());
+    /** The data pages of the range that use the block. */
+    public Set<Integer> users(int blockStart) {
+        BitSet blockUsers = users.get(blockStart);
+        if (blockUsers == null) {
+            return Set.of();
+        }
+        return blockUsers.stream().mapToObj(i -> firstDataPage + i).collect(Collectors.toUnmodifiableSet());
     }
 
-    /** The number of pages of the range that use the block. */
-    public int userCount(int start) {
-        BitSet set = users.get(start);
-        return set == null ? 0 : set.cardinality();
+    /** How many data pages of the range use the block. */
+    public int userCount(int blockStart) {
+        BitSet blockUsers = users.get(blockStart);
+        return blockUsers == null ? 0 : blockUsers.cardinality();
     }
 
     /** The number of blocks. */

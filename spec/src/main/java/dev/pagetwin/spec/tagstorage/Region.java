@@ -4,20 +4,21 @@ import java.util.List;
 import org.apiguardian.api.API;
 
 /**
- * A range of data pages, and the range of pages that holds their memory tags ({@code struct tag_region}). Each page of
- * tag storage serves {@code ratio} consecutive data pages. Tag storage is reserved in blocks of {@code blockPages}
+ * Says where in RAM the memory tags of each page are stored ({@code struct tag_region}). A region has two ranges of
+ * page frames: the <em>data pages</em>, and the <em>tag pages</em> (or tag storage) that hold their tags. Each tag page
+ * serves {@code ratio} consecutive data pages. The kernel reserves tag pages in <em>blocks</em> of {@code blockPages}
  * pages.
  *
  * @param memStart the first data page
- * @param memPages how many data pages
- * @param tagStart the first page of tag storage
- * @param tagPages how many pages of tag storage
+ * @param memPages the number of data pages
+ * @param tagStart the first tag page
+ * @param tagPages the number of tag pages
  * @param blockPages tag pages per block; hardware may arrange the tags within a block in any way
- * @param ratio how many data pages have their tags in one page
+ * @param ratio data pages per tag page
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Region(int memStart, int memPages, int tagStart, int tagPages, int blockPages, int ratio) {
-    /** Data pages per page of tags on real hardware: four bits for each sixteen bytes. */
+    /** Data pages per tag page on real hardware, where 16 bytes (128 bits) of data have a 4-bit tag. */
     public static final int RATIO = 32;
 
     /**
@@ -25,7 +26,7 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
      *     storage is too small, is not whole blocks or overlaps the data
      */
     public Region {
-        // InvalidRegion takes what was found, and then what was expected.
+        // The message of InvalidRegion(found, expected) reads "region: <found>, expected <expected>".
         if (memStart < 0 || tagStart < 0) {
             throw new InvalidRegion("starts at pages " + memStart + " and " + tagStart, "none below 0");
         }
@@ -57,7 +58,7 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
     }
 
     /**
-     * Checks that the regions can share a memory of this many pages.
+     * Checks that the regions can exist side by side in a machine with {@code pages} page frames.
      *
      * @throws IllegalArgumentException if a region does not fit, two overlap, or their ratios differ
      */
@@ -68,11 +69,12 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
                 throw new InvalidRegion("ends at page " + end, "none above " + pages);
             }
             for (Region other : regions) {
+                // Compare the other region's data with this region's data, and its tag pages with all of this region.
+                // Its data is compared with this region's tag pages when the loops visit the pair in reverse order.
                 boolean dataIsApart = region.memStart + region.memPages <= other.memStart
                         || other.memStart + other.memPages <= region.memStart;
-                // The other region's tag storage must avoid this region. The reverse is checked when the roles swap.
-                boolean apart = region == other || (dataIsApart && isOutside(region, other.tagStart, other.tagPages));
-                if (!apart) {
+                boolean apart = dataIsApart && isOutside(region, other.tagStart, other.tagPages);
+                if (region != other && !apart) {
                     throw new InvalidRegion("overlaps the one from page " + other.memStart + " on", "none that does");
                 }
                 if (region.ratio != other.ratio) {
@@ -83,20 +85,22 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
         }
     }
 
-    /** Whether these pages are neither data nor tag storage of the region. */
+    /** Whether the range of {@code pages} pages from {@code first} avoids the region's data pages and tag pages. */
     private static boolean isOutside(Region region, int first, int pages) {
         int end = first + pages;
-        return (end <= region.memStart || first >= region.memStart + region.memPages)
-                && (end <= region.tagStart || first >= region.tagStart + region.tagPages);
+        boolean avoidsData = end <= region.memStart || first >= region.memStart + region.memPages;
+        boolean avoidsTags = end <= region.tagStart || first >= region.tagStart + region.tagPages;
+        return avoidsData && avoidsTags;
     }
 
-    /** Whether all these pages are data pages of this region. */
+    /** Whether the range of {@code pages} pages from {@code first} is non-empty and lies in the region's data pages. */
     public boolean holds(int first, int pages) {
         return first >= memStart && pages > 0 && (long) first + pages <= (long) memStart + memPages;
     }
 
     /**
-     * The page that holds the tags of a data page: the data pages fill the tag pages in order.
+     * The tag page that holds the tags of a data page. The first {@code ratio} data pages use the first tag page, and
+     * so on.
      *
      * @throws IllegalArgumentException if the page is not a data page of this region
      */
@@ -107,15 +111,16 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
         return tagStart + (page - memStart) / ratio;
     }
 
-    /** Whether the page is tag storage of this region. */
+    /** Whether the page is one of this region's tag pages. */
     public boolean stores(int page) {
         return page >= tagStart && page < tagStart + tagPages;
     }
 
     /**
-     * The first page of the block that contains this page of tag storage. Blocks are counted from {@code tagStart}.
+     * The first page of the block that contains this tag page. Blocks are counted from {@code tagStart}: if that is 101
+     * and a block has 2 pages, the blocks start at 101, 103 and so on.
      *
-     * @throws IllegalArgumentException if the page is not tag storage of this region
+     * @throws IllegalArgumentException if the page is not one of this region's tag pages
      */
     public int block(int tagPage) {
         if (tagPage < tagStart || tagPage >= tagStart + tagPages) {
