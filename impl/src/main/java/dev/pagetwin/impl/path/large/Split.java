@@ -11,19 +11,29 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code __split_unmapped_folio}: splits a large folio isolated by migration. */
+/**
+ * {@code __split_unmapped_folio}: splits a large folio into smaller folios. The split reuses the code of migration,
+ * which locks and unmaps the folio beforehand, and remaps and unlocks the new folios afterwards.
+ *
+ * <p>{@code k} is the kernel's state: {@code k.frames} holds the page frames, and {@code k.mms} the page tables. The
+ * protected methods exist so that a subclass can override one with a deliberate bug.
+ */
 public class Split extends KernelPath {
     public Split(Core k) {
         super(k);
     }
 
     /**
-     * Splits the folio. Fails with EAGAIN on an extra reference.
+     * Splits the folio that contains {@code page}, and returns a {@link ResultCode}. Fails with EAGAIN if the folio has
+     * an extra reference.
      *
-     * @param busy whether there is a transient extra reference
+     * <p>For example, take a folio of the pages 0 to 15, with {@code page} 0 and {@code into} 2. An even split gives
+     * four folios of four pages. An uneven split gives three folios: 0 to 3, 4 to 7, and 8 to 15.
+     *
+     * @param busy whether to act as if another thread held a brief extra reference to the folio
      * @param into the order of the folio that contains {@code page} afterwards
-     * @param uneven whether only the half that contains {@code page} is split again and again, instead of splitting the
-     *     whole folio into equal parts
+     * @param uneven false to split the whole folio into equal parts. True to halve it repeatedly, each time going on
+     *     with only the half that contains {@code page}
      */
     public long split(@PfnNo int page, boolean busy, int into, boolean uneven) {
         @PfnNo int pfn = k.frames.head(page);
@@ -34,8 +44,10 @@ public class Split extends KernelPath {
         if (hasExtraReference(pfn, busy)) {
             return ResultCode.failed(Errno.EAGAIN);
         }
-        for (int order = uneven ? k.frames.order(pfn) - 1 : into; order >= into; order--) {
-            // A repeated split skips order 1, which Linux does not support for anonymous folios.
+        // An even split runs the loop once. An uneven split runs it once for each halving.
+        int firstOrder = uneven ? k.frames.order(pfn) - 1 : into;
+        for (int order = firstOrder; order >= into; order--) {
+            // Linux has no anonymous folios of order 1, so an uneven split goes from order 2 straight to order 0.
             if (order != 1) {
                 splitTo(k.frames.head(page), order);
             }
@@ -43,21 +55,25 @@ public class Split extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** {@code __split_folio_to_order}: all new folios have this order. */
-    private void splitTo(@PfnNo int pfn, int order) {
-        int pages = k.frames.pages(pfn);
-        boolean cached = k.frames.inSwapCache(pfn);
-        @SlotNo int slot = k.frames.slot(pfn);
-        k.frames.split(pfn, order);
-        for (int i = 1 << order; i < pages; i += 1 << order) {
-            splitTail(Ids.pfn(pfn + i), pfn);
-            if (cached) {
-                // Each page of the swap cache has its own slot.
-                k.frames.setSlot(Ids.pfn(pfn + i), Ids.slot(slot + i));
+    /** {@code __split_folio_to_order}: splits the folio that starts at {@code head} into equal folios of this order. */
+    private void splitTo(@PfnNo int head, int order) {
+        int oldPages = k.frames.pages(head);
+        boolean inSwapCache = k.frames.inSwapCache(head);
+        @SlotNo int firstSlot = k.frames.slot(head);
+        k.frames.split(head, order);
+        int pagesPerNewFolio = 1 << order;
+        // The first new folio keeps the old head page, with its flags and its slot. Set up the other new folios.
+        for (int offset = pagesPerNewFolio; offset < oldPages; offset += pagesPerNewFolio) {
+            @PfnNo int newHead = Ids.pfn(head + offset);
+            splitTail(newHead, head);
+            if (inSwapCache) {
+                // The pages of a folio have consecutive swap slots.
+                k.frames.setSlot(newHead, Ids.slot(firstSlot + offset));
             }
         }
     }
 
+    /** Checks the preconditions of {@link #split}. Returns the reason to reject the split, or null if it may run. */
     private @Nullable Rejection guard(@PfnNo int pfn, int into, boolean uneven) {
         if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
@@ -65,12 +81,14 @@ public class Split extends KernelPath {
         if (k.frames.lock(pfn) != FolioLock.MIGRATION) {
             return Rejection.NOT_ISOLATED;
         }
+        // A folio with a migration destination was locked for a real migration, and must not be split.
         if (k.frames.migrationTo(pfn) != Ids.NO_PFN) {
             return Rejection.COPIED;
         }
         if (k.frames.order(pfn) <= into) {
             return Rejection.NOT_LARGE;
         }
+        // A folio in the swap cache can be split only evenly, and only into single pages.
         if (k.frames.inSwapCache(pfn) && (into > 0 || uneven)) {
             return Rejection.CACHED;
         }
@@ -80,12 +98,17 @@ public class Split extends KernelPath {
         return k.mms.pmdEntriesOf(k.frames.head(pfn)) > 0 ? Rejection.PMD_MAPPED : null;
     }
 
-    /** {@code page_ref_freeze}: whether the folio has references other than the swap cache and the isolation. */
+    /** {@code page_ref_freeze}: whether anyone but the swap cache and the splitting thread holds a reference. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
-        return busy || k.frames.refcount(pfn) != 1 + (k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0);
+        int ownReferences = 1;
+        int swapCacheReferences = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
+        return busy || k.frames.refcount(pfn) != ownReferences + swapCacheReferences;
     }
 
-    /** Copies the folio flags to a new head page, which keeps its own {@code PG_mte_tagged}. */
+    /**
+     * Copies the folio's flags from the old {@code head} to {@code tail}, a former tail page that now heads a new
+     * folio. {@code PG_mte_tagged} is not copied, because each page has its own.
+     */
     protected void splitTail(@PfnNo int tail, @PfnNo int head) {
         k.frames.setLock(tail, k.frames.lock(head));
         k.frames.setDirty(tail, k.frames.dirty(head));

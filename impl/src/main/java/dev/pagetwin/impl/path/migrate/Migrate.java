@@ -24,8 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #isolate} locks the source.
  *   <li>{@link #unmap} replaces each of its PTEs with a migration entry.
  *   <li>{@link #copy} allocates the destination and copies data and tags to it.
- *   <li>{@link #move} commits: the destination takes the source's place in the swap cache or page cache. As in Linux
- *       6.12, this can still fail after the copy. {@link #undo} then frees the destination.
+ *   <li>{@link #move} commits the migration: the destination takes the source's place in the swap cache or page cache.
+ *       As in Linux 6.12, {@code move} can fail although the copy is done. {@link #undo} then frees the destination.
  *   <li>{@link #remap} replaces each migration entry with a PTE of the destination, or of the source if nothing was
  *       moved.
  *   <li>{@link #finish} unlocks both folios.
@@ -136,8 +136,8 @@ public class Migrate extends KernelPath {
     // ---- unmap
 
     /**
-     * {@code try_to_migrate_one}: replaces a PTE with a migration entry. Fails with ENOMEM if saving tags fails, or
-     * EBUSY if pinned.
+     * {@code try_to_migrate_one}: replaces a PTE with a migration entry. Fails with ENOMEM if the page's tags cannot be
+     * saved, or with EBUSY if the page is pinned.
      */
     public long unmap(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canUnmapPte(mm, va);
@@ -150,8 +150,8 @@ public class Migrate extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        // migrateOne is the hook arch_unmap_one, which may save the page's tags. It may allocate memory only between
-        // beginAllocations and endAllocations. NEVER means that none of these allocations is made to fail.
+        // Call the hook arch_unmap_one, which may save the page's tags. The calls around it permit it to allocate
+        // memory. FailNth.NEVER means that no allocation failure is injected.
         k.tagAccess.beginAllocations(FailNth.NEVER);
         boolean saved = k.arch.migrateOne(mm, va, pte, pfn);
         k.tagAccess.endAllocations();
@@ -160,9 +160,10 @@ public class Migrate extends KernelPath {
         }
         boolean exclusive = k.frames.anonExclusive(pfn);
         if (!tryShare(pfn)) {
-            // The page is pinned, so it stays mapped. Linux has cleared the PTE by now and puts it back, and
-            // clearAndRestore has the side effects of that. The hook remapOne undoes migrateOne.
+            // The page is pinned, so it must stay mapped. Linux finds that out only after it has cleared the PTE, and
+            // then restores the PTE. Do the same here.
             k.mapping.clearAndRestore(mm, va);
+            // Let the architecture undo migrateOne.
             k.arch.remapOne(mm, va, pte, pfn);
             return ResultCode.failed(Errno.EBUSY);
         }
@@ -182,7 +183,7 @@ public class Migrate extends KernelPath {
 
     /**
      * {@code page_try_share_anon_rmap}: clears {@code PageAnonExclusive}, or returns false if the page is exclusive and
-     * pinned. {@link #unmap} tries this after everything else that can fail, because it cannot be undone.
+     * pinned. Clearing the flag cannot be undone, so {@link #unmap} does it after everything else that can fail.
      */
     protected boolean tryShare(@PfnNo int pfn) {
         return k.mapping.tryShare(pfn);
@@ -221,7 +222,7 @@ public class Migrate extends KernelPath {
         if (k.frames.migrationTo(pfn) == Ids.NO_PFN) {
             allocDestination(pfn, to);
         }
-        // The destination no longer awaits its copy.
+        // An "empty" destination is allocated, but not yet copied to.
         k.frames.setEmpty(to, false);
         copyPages(to, pfn);
         return ResultCode.OK;
@@ -232,7 +233,6 @@ public class Migrate extends KernelPath {
         k.pages.alloc(to, k.frames.order(pfn), /* zero= */ false, needsTaggableDestination(pfn));
         k.frames.setLock(to, FolioLock.DESTINATION);
         k.frames.setMigrationTo(pfn, to, /* moved= */ false);
-        // Until copy() clears this mark, k.frames.awaitsCopy is true for the source.
         k.frames.setEmpty(to, true);
     }
 
@@ -248,8 +248,8 @@ public class Migrate extends KernelPath {
         if (k.frames.folioMapcount(pfn) > 0) {
             return Rejection.STILL_MAPPED;
         }
-        // A pin stops unmap() only for a private page, so a shmem page may still be pinned here. It must not be copied,
-        // because a store by the pinning device after the copy would be lost.
+        // unmap() fails for a pinned private page, but succeeds for a pinned shmem page. Such a page must not be
+        // copied: the device that has pinned it could write to the source afterwards, and that write would be lost.
         if (k.cache.holds(pfn) && k.frames.pincount(pfn) > 0) {
             return Rejection.PINNED;
         }
@@ -261,12 +261,13 @@ public class Migrate extends KernelPath {
     }
 
     /**
-     * Whether the destination must be frames that can hold tags. The folio's own state may require that, which
-     * {@code k.storage} decides. With <em>dynamic</em> tag storage, where only some frames can get memory for their
-     * tags, a {@code VM_MTE} VMA that uses the folio requires it too.
+     * Whether the destination must be <em>taggable</em>, that is, able to have tags. This matters only on machines with
+     * <em>dynamic</em> tag storage, where some frames can never have tags. There the destination must be taggable if
+     * the source has tags or memory reserved for tags, or if a {@code VM_MTE} VMA uses the source.
      */
     protected boolean needsTaggableDestination(@PfnNo int pfn) {
-        return k.storage.needsTaggableDestination(pfn) || (k.storage.isDynamic() && inTaggedVma(pfn));
+        boolean sourceUsesTags = k.storage.needsTaggableDestination(pfn);
+        return sourceUsesTags || (k.storage.isDynamic() && inTaggedVma(pfn));
     }
 
     /** Whether any {@code VM_MTE} VMA has a PTE or migration entry for the folio. */
@@ -277,8 +278,9 @@ public class Migrate extends KernelPath {
                 long pte = k.mms.pte(mm, va);
                 boolean migratesThisFolio =
                         PteCodec.isMigration(pte) && k.frames.head(PteCodec.migrationPfn(pte)) == k.frames.head(pfn);
-                boolean maps = PteCodec.isPresent(pte) && k.frames.head(PteCodec.pfn(pte)) == k.frames.head(pfn);
-                if ((migratesThisFolio || maps) && VmaFlags.mte(k.mms.vma(mm, va))) {
+                boolean mapsThisFolio =
+                        PteCodec.isPresent(pte) && k.frames.head(PteCodec.pfn(pte)) == k.frames.head(pfn);
+                if ((migratesThisFolio || mapsThisFolio) && VmaFlags.mte(k.mms.vma(mm, va))) {
                     return true;
                 }
             }
@@ -338,7 +340,7 @@ public class Migrate extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Whether the page has references other than page cache, swap cache and isolation. */
+    /** Whether anyone but the page cache, the swap cache and this migration holds a reference to the folio. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         int isolationReferences = 1;
         return busy || k.frames.refcount(pfn) != isolationReferences + cacheReferences(pfn);
@@ -371,7 +373,7 @@ public class Migrate extends KernelPath {
 
     // ---- undo
 
-    /** {@code migrate_folio_undo_dst}: frees the destination, so that the source is remapped. */
+    /** {@code migrate_folio_undo_dst}: frees the destination. {@link #remap} will then map the source again. */
     public long undo(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
         Rejection rejection = requireUncommittedCopy(pfn);
@@ -431,8 +433,8 @@ public class Migrate extends KernelPath {
             return Rejection.NOT_MOVED;
         }
         // The step must wait if the new PTE would give access to tags that another thread is still initialising.
-        boolean waits = k.mapping.waitsForTags(remapped(entry, migrationTarget(pfn), vma));
-        return waits ? Rejection.TAGS_LOCKED : null;
+        long newPte = remapped(entry, migrationTarget(pfn), vma);
+        return k.mapping.waitsForTags(newPte) ? Rejection.TAGS_LOCKED : null;
     }
 
     /** The page to remap: the destination after a successful move, otherwise the source. */

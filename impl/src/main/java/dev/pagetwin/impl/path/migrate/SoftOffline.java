@@ -9,26 +9,38 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code soft_offline_in_use_page}: a migration after which the frame is not allocated again. */
+/**
+ * {@code soft_offline_in_use_page}: retires a page frame that may be faulty. {@link Migrate} first moves the frame's
+ * content to another frame. This class then ends that migration, and makes sure that the old frame is never used again.
+ *
+ * <p>{@code k} is the kernel's state: {@code k.frames} holds the page frames, and {@code k.mms} the page tables. The
+ * protected methods exist so that a subclass can override one with a deliberate bug.
+ */
 public class SoftOffline extends KernelPath {
     public SoftOffline(Core k) {
         super(k);
     }
 
-    /** Ends a migration whose folio has moved and is remapped, and takes the source frame out of use. */
+    /** Ends the migration of {@code pfn}, and takes that frame out of use. Returns a {@link ResultCode}. */
     public long softOffline(@PfnNo int pfn) {
         Rejection rejection = guard(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        @PfnNo int to = k.frames.migrationTo(pfn);
+        @PfnNo int destination = k.frames.migrationTo(pfn);
+        // Forget the migration.
         k.frames.setMigrationTo(pfn, Ids.NO_PFN, /* moved= */ false);
+        // unlock also drops the reference that migration held. That frees the old frame.
         k.release.unlock(pfn);
-        k.release.unlock(to);
+        k.release.unlock(destination);
         takeOffBuddy(pfn);
         return ResultCode.OK;
     }
 
+    /**
+     * Checks that the migration has succeeded: the destination has replaced the folio, and no migration entry is left.
+     * Returns the reason to reject {@link #softOffline}, or null if it may run.
+     */
     private @Nullable Rejection guard(@PfnNo int pfn) {
         if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
@@ -53,7 +65,7 @@ public class SoftOffline extends KernelPath {
         return k.mms.anyMigration(pfn);
     }
 
-    /** {@code take_page_off_buddy}: permanently removes a free frame from the allocator. */
+    /** {@code take_page_off_buddy}: retires a free frame, by allocating it and leaving it locked for ever. */
     protected void takeOffBuddy(@PfnNo int pfn) {
         k.frames.allocate(pfn);
         k.frames.setLock(pfn, FolioLock.OFFLINE);

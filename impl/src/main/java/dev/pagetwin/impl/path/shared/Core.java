@@ -15,11 +15,11 @@ import dev.pagetwin.impl.swap.SwapMap;
 import java.util.function.Function;
 
 /**
- * The state of one kernel, its arch hooks, and the helpers that all code paths share. Each {@link KernelPath} refers to
- * it as {@code k}.
+ * Holds the whole state of one model kernel, and the helpers that its code paths share. A code path, such as fork or
+ * swap-in, is a subclass of {@link KernelPath}, and refers to this object as {@code k}.
  */
 public final class Core {
-    /** The numbers of address spaces, pages, frames and slots. */
+    /** The sizes of the machine: how many address spaces, virtual pages, page frames and swap slots it has. */
     public final Geometry geometry;
 
     /** The kernel's configuration options. */
@@ -31,7 +31,7 @@ public final class Core {
     /** The swap devices and the swap cache. */
     public final SwapMap swap;
 
-    /** The page cache of the shmem file. */
+    /** The page cache of the model's one shmem file. */
     public final PageCache cache;
 
     /** The address spaces, with their VMAs, page tables and pins. */
@@ -40,22 +40,25 @@ public final class Core {
     /** The system call or page fault that is in progress in each address space. */
     public final Calls calls;
 
-    /** The architecture's hooks for tags: the design under test. */
+    /**
+     * The architecture's code for memory tags, as hooks that the kernel calls, such as {@code arch_swap_restore}. This
+     * is the code under test, also called the <em>design</em>.
+     */
     public final ArchHooks arch;
 
     /**
-     * Saves, loads and checks the design's state: normally the arch hooks themselves, but the checker may put its own
-     * implementation here.
+     * The object through which the checker saves, loads and checks the design's own data, such as its saved tags.
+     * Normally this is {@link #arch} itself, but the checker may replace it.
      */
     public DesignHooks designState;
 
-    /** Dynamic tag storage. */
+    /** The memory in which hardware keeps tags. Some machines lend it out for ordinary data while it is unused. */
     public final TagStorage storage;
 
-    /** Kernel services for the arch hooks, with allocation failure injection. */
+    /** The services that the hooks call, such as reading tags or allocating memory. Can make allocations fail. */
     public final TagAccess tagAccess;
 
-    /** Checks of preconditions. */
+    /** Checks the preconditions that several code paths share. */
     public final Guards guards;
 
     /** The page allocator. */
@@ -76,9 +79,11 @@ public final class Core {
     /**
      * Creates the state and the helpers.
      *
-     * @param paths creates each helper, and may substitute a subclass with a seeded bug
-     * @param newZapper creates {@link #zap}. Its class depends on this package, so naming it here would be a cycle
-     * @param newPmdMappings creates {@link #pmd}, which is passed in for the same reason
+     * @param paths the factory for the page tables, the tag storage and several helpers. To test the checker, it may
+     *     return a subclass that has a deliberate bug
+     * @param newZapper creates {@link #zap}. The class that implements {@link Zapper} is in a package that depends on
+     *     this package, so calling its constructor here would create a dependency cycle
+     * @param newPmdMappings creates {@link #pmd}, and is a parameter for the same reason
      */
     @SuppressWarnings({"nullness:argument", "nullness:assignment"}) // the helpers only store the reference
     public Core(
@@ -95,6 +100,7 @@ public final class Core {
         frames = new Frames(geometry);
         swap = new SwapMap(geometry);
         cache = new PageCache(geometry);
+        // paths.make(type, this, factory) calls the factory, unless paths has a replacement for that type.
         mms = new AddressSpaces(geometry, paths.make(PageTables.class, this, Core::pageTables));
         mms.tables().setCpu(tuning.cpu());
         calls = new Calls(geometry);
@@ -108,8 +114,9 @@ public final class Core {
         pmd = newPmdMappings.apply(this);
     }
 
-    /** Creates the page tables, with contpte if enabled. */
+    /** Creates the page tables. With contpte, they can mark a group of PTEs as one block that shares a TLB entry. */
     private static PageTables pageTables(Core k) {
-        return k.geometry.cont() > 1 ? new ContpteTables(k.geometry, k.frames, k.arch) : new PageTables(k.geometry);
+        int ptesPerBlock = k.geometry.cont();
+        return ptesPerBlock > 1 ? new ContpteTables(k.geometry, k.frames, k.arch) : new PageTables(k.geometry);
     }
 }

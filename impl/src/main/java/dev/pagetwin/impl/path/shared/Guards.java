@@ -29,13 +29,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * }
  * </pre>
  *
- * <p>The order of the tests within a method matters. The checker compares each result with that of the specification,
- * so where several reasons apply, both must give the same one.
+ * <p>The order of the tests within a method matters. Where several preconditions fail, this class must return the same
+ * reason as the specification, because the checker compares the two results.
  *
- * <p>{@code k} is the kernel's state. {@code k.mms} holds the VMAs and page tables, {@code k.calls} the system call or
- * fault in progress in each address space, and {@code k.geometry} the sizes of the model. Addresses and lengths are in
- * pages, and a folio of order {@code n} has {@code 1 << n} pages. The caller of a step chooses the frame or slot that
- * an allocation returns, so the methods here check that the choice is possible.
+ * <p>{@code k} is the kernel's state. {@code k.mms} holds the VMAs and page tables, and {@code k.geometry} the sizes of
+ * the model. {@code k.calls} holds each address space's <em>call</em>: the system call or page fault in progress.
+ * {@code mm} is the number of an address space. Addresses and lengths are in pages.
+ *
+ * <p>The model has no allocation policy. Instead, the caller of a step passes the frame or swap slot to allocate, and
+ * methods such as {@link #canAllocate(int, int, boolean)} check that this choice is possible.
  */
 public final class Guards {
     private final Core k;
@@ -78,8 +80,8 @@ public final class Guards {
     }
 
     /**
-     * Requires a folio that is <em>isolated</em> by {@code owner}, such as reclaim or migration: the owner holds its
-     * lock.
+     * Requires a folio that {@code owner}, such as reclaim or migration, has <em>isolated</em>. Here that means that
+     * the owner holds the folio lock.
      */
     public @Nullable Rejection isolated(@PfnNo int pfn, FolioLock owner) {
         if (k.frames.isFree(pfn)) {
@@ -103,8 +105,7 @@ public final class Guards {
         if (!inRange(va, len)) {
             return Rejection.OUT_OF_RANGE;
         }
-        // Consecutive pages with equal VMA flags are all mapped or all unmapped. So the loop tests the first page of
-        // such a run, and then skips the run, whose length vmaRunLength returns.
+        // Test one page of each run of pages with equal VMA flags. The other pages of the run give the same answer.
         for (int i = 0; i < len; i += k.mms.vmaRunLength(mm, Ids.vpn(va + i), len - i)) {
             if (!VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(va + i)))) {
                 return Rejection.NOT_MAPPED;
@@ -114,8 +115,8 @@ public final class Guards {
     }
 
     /**
-     * Requires {@link #canBeginRangeCall} for the {@code 1 << order} pages from {@code va}. The range must be aligned
-     * to its size, and all its pages must have the same, private VMA flags.
+     * Requires {@link #canBeginRangeCall} for the {@code 1 << order} pages from {@code va}. The range must also be
+     * aligned to its size, and lie in one private VMA. Pages count as one VMA if their VMA flags are equal.
      */
     public @Nullable Rejection alignedRange(int mm, @VpnNo int va, int order) {
         int pages = 1 << order;
@@ -165,7 +166,7 @@ public final class Guards {
                 return Rejection.POPULATED;
             }
         }
-        return canAllocate(pfn, order, VmaFlags.mte(k.mms.vma(mm, va)));
+        return canAllocate(pfn, order, /* tagged= */ VmaFlags.mte(k.mms.vma(mm, va)));
     }
 
     /** Requires {@link #canBeginCall} and a range without VMAs. */
@@ -177,7 +178,7 @@ public final class Guards {
         if (!inRange(va, len)) {
             return Rejection.OUT_OF_RANGE;
         }
-        // The first page has no VMA, and all len pages have the same flags as the first.
+        // The range is unmapped if its first page is, and all len pages have the same VMA flags as the first.
         boolean unmapped = !VmaFlags.mapped(k.mms.vma(mm, va)) && k.mms.vmaRunLength(mm, va, len) == len;
         return unmapped ? null : Rejection.ALREADY_MAPPED;
     }
@@ -210,8 +211,9 @@ public final class Guards {
     /**
      * Requires aligned, free frames for a folio, or {@link Ids#NO_PFN} for an allocation failure.
      *
-     * @param tagged whether the folio is going to have memory tags. Some frames are <em>tag storage</em>: they hold the
-     *     tags of other frames, and may be lent out for data meanwhile. A tagged folio cannot use them
+     * @param tagged whether the folio is going to have memory tags. Such a folio cannot use <em>tag storage</em>, the
+     *     frames in which hardware keeps the tags of other frames. An untagged folio may borrow those frames while they
+     *     hold no tags
      */
     public @Nullable Rejection canAllocate(@PfnNo int pfn, int order, boolean tagged) {
         if (pfn == Ids.NO_PFN) {
@@ -263,7 +265,7 @@ public final class Guards {
      * order of priority, so no device of higher priority may have room for the folio.
      */
     public @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
-        // NO_SLOT stands for an allocation that fails. Even that is tried only if some device is on.
+        // NO_SLOT stands for an allocation that fails. It names no device, so any device that is on will do.
         boolean swapIsOn = slot == Ids.NO_SLOT
                 ? k.swap.anyDeviceIs(SwapDeviceState.ON)
                 : k.swap.deviceStateOf(slot) == SwapDeviceState.ON;

@@ -9,40 +9,51 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * Installs present PTEs, for all paths. Before a PTE makes a page's tags accessible, the {@code set_pte_at} hook must
- * initialise them. With dynamic tag storage, a PTE for a page that has no storage yet is installed as
- * <em>fault-on-access</em> instead: it is {@code PROT_NONE}, so that the next access faults and reserves the storage. A
- * PTE <em>exposes</em> tags if it is tagged and accessible.
+ * Helpers that build and install present PTEs, shared by all code paths of the model kernel.
+ *
+ * <p>A PTE <em>exposes</em> its page's memory tags if it is accessible and has the tagged memory attribute. Two things
+ * must happen before such a PTE is installed:
+ *
+ * <ul>
+ *   <li>The page must have <em>tag storage</em>, the memory in which hardware keeps its tags. Some machines reserve
+ *       that memory only on demand. Until then the PTE is installed as <em>fault-on-access</em>: it is
+ *       {@code PROT_NONE}, so that the next access faults and reserves the storage.
+ *   <li>The architecture's {@code set_pte_at} hook must initialise the tags.
+ * </ul>
+ *
+ * <p>{@code k} is the kernel's state: {@code k.frames} holds the page frames, {@code k.mms} the VMAs and page tables,
+ * and {@code k.arch} the architecture's hooks. {@code mm} is the number of an address space, and {@code va} a virtual
+ * page number. The protected methods exist so that a subclass can override one with a deliberate bug.
  */
 public class Mapping extends KernelPath {
     public Mapping(Core k) {
         super(k);
     }
 
-    /** {@code set_pte_at}: synchronises the page's tags, then installs the PTE. */
+    /** {@code set_pte_at}: initialises the page's tags if necessary, then installs the PTE. */
     public void setPte(int mm, @VpnNo int va, long pte) {
         long entry = withStorageCheck(pte);
         syncTags(mm, va, entry);
         k.mms.setPte(mm, va, entry);
     }
 
-    /** Makes the PTE fault-on-access if it allows tag access and its page has no tag storage. */
+    /** Returns the PTE as fault-on-access if it exposes tags but its page has no tag storage, or else unchanged. */
     public long withStorageCheck(long pte) {
         boolean lacksStorage = PteCodec.exposesTags(pte) && !k.storage.hasStorage(PteCodec.pfn(pte));
         return lacksStorage ? waiting(pte) : pte;
     }
 
-    /** The fault-on-access form of the PTE ({@code PAGE_FAULT_ON_ACCESS}). */
+    /** The fault-on-access form of the PTE ({@code PAGE_FAULT_ON_ACCESS}), which waits for tag storage. */
     protected long waiting(long pte) {
         return PteCodec.waiting(pte);
     }
 
-    /** Calls the {@code set_pte_at} hook, which initialises the page's tags if the PTE makes them accessible. */
+    /** Calls the {@code set_pte_at} hook. If the PTE exposes uninitialised tags, the hook initialises them. */
     public void syncTags(int mm, @VpnNo int va, long pte) {
         k.arch.setPte(mm, va, pte);
     }
 
-    /** Maps a page. The mapping inherits the caller's reference. */
+    /** Maps a page. The caller must hold a reference to the page, and hands that reference over to the PTE. */
     public void map(int mm, @VpnNo int va, long pte) {
         k.frames.addRmap(PteCodec.pfn(pte));
         setPte(mm, va, pte);
@@ -54,7 +65,7 @@ public class Mapping extends KernelPath {
         map(mm, va, pte);
     }
 
-    /** Maps all pages of a new, exclusive folio ({@code set_ptes}). */
+    /** Maps all pages of a new, exclusive folio ({@code set_ptes}). {@code pte} is the PTE of the first page. */
     public void mapNew(int mm, @VpnNo int va, long pte, int pages) {
         for (int i = 0; i < pages; i++) {
             k.frames.setAnonExclusive(Ids.pfn(PteCodec.pfn(pte) + i), true);
@@ -62,10 +73,15 @@ public class Mapping extends KernelPath {
         mapAll(mm, va, pte, pages);
     }
 
-    /** Maps a new folio for a write fault. The first PTE inherits the allocation's reference. */
+    /**
+     * Maps a newly allocated folio, writable and dirty, for a write fault.
+     *
+     * @param mte whether the PTEs get the tagged memory attribute
+     */
     public void mapNewFolio(int mm, @VpnNo int va, @PfnNo int head, boolean mte) {
         int pages = k.frames.pages(head);
         long pte = PteCodec.present(head, Prot.RW, mte, /* dirty= */ true);
+        // Each PTE needs a reference. The allocation has provided the first, so take one for each further page.
         for (int i = 1; i < pages; i++) {
             k.frames.get(head);
         }
@@ -76,15 +92,18 @@ public class Mapping extends KernelPath {
         }
     }
 
-    /** Maps consecutive pages at empty PTEs. Each mapping inherits one of the caller's references. */
+    /**
+     * Maps consecutive pages at empty PTEs. {@code pte} is the PTE of the first page. The caller must hold one
+     * reference for each page, and hands them over to the PTEs.
+     */
     public void mapAll(int mm, @VpnNo int va, long pte, int pages) {
-        long first = withStorageCheck(pte);
+        long firstPte = withStorageCheck(pte);
         for (int i = 0; i < pages; i++) {
-            long pagePte = PteCodec.advance(first, i);
+            long pagePte = PteCodec.advance(firstPte, /* frames= */ i);
             k.frames.addRmap(PteCodec.pfn(pagePte));
             syncTags(mm, Ids.vpn(va + i), pagePte);
         }
-        k.mms.tables().setAll(mm, va, first, pages);
+        k.mms.tables().setAll(mm, va, firstPte, pages);
     }
 
     /** Restores {@code PageAnonExclusive}, if {@code exclusive}, before a page is remapped ({@code RMAP_EXCLUSIVE}). */
@@ -116,16 +135,21 @@ public class Mapping extends KernelPath {
         return k.frames.pincount(pfn) > 0;
     }
 
-    /** The PTE that swap-in installs: the VMA's protection without write access, which needs a separate write fault. */
+    /** Builds the PTE for a swap-in. It has the VMA's protection, but is never writable: a write must fault again. */
     public long swappedIn(int mm, @VpnNo int va, @PfnNo int pfn) {
         byte vma = k.mms.vma(mm, va);
         return PteCodec.present(pfn, VmaFlags.prot(vma).min(Prot.RO), VmaFlags.mte(vma), /* dirty= */ false);
     }
 
-    /** {@code arch_swap_restore} for the whole folio that contains the page. */
+    /**
+     * {@code arch_swap_restore}: lets the architecture restore the saved tags of the whole folio that contains the
+     * page.
+     *
+     * @param slot the swap slot of the page {@code pfn}, which need not be the folio's first page
+     */
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
         @PfnNo int head = k.frames.head(pfn);
-        // The hook runs in atomic context, so a monitor reports it if it may sleep.
+        // The hook must not sleep. Enter atomic context, so that the checker reports any call that might sleep.
         k.storage.setAtomic(true);
         k.arch.swapRestoreFolio(firstSlot(slot, pfn - head), head, k.frames.pages(pfn));
         k.storage.setAtomic(false);
@@ -136,21 +160,23 @@ public class Mapping extends KernelPath {
         return Ids.slot(slot - index);
     }
 
-    /** Whether {@code set_pte_at} would wait for another thread's tag initialisation ({@code PG_mte_lock}). */
+    /** Whether installing this PTE must wait, because another thread is initialising the tags that it exposes. */
     public boolean waitsForTags(long pte) {
         return PteCodec.exposesTags(pte) && k.frames.tagsLocked(PteCodec.pfn(pte));
     }
 
     /**
-     * Applies the side effects of an unmap that clears the PTE, fails, and restores it: the PTE's dirty bit passes to
-     * the folio, and a contpte block is unfolded.
+     * Models an unmap that fails. Linux clears the PTE, notices the failure, and restores the PTE. That has two side
+     * effects. If the PTE was dirty, the folio becomes dirty. And if the PTE was in a contpte block, a group of PTEs
+     * that share one TLB entry, the block is broken up.
      */
     public void clearAndRestore(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
         k.release.keepDirty(pte, PteCodec.pfn(pte));
         if (k.frames.large(PteCodec.pfn(pte))) {
-            // Clear the PTE, and write the same value back.
-            k.mms.setPte(mm, va, k.mms.clearPte(mm, va));
+            // Only a large folio can have a contpte block, so only there is it necessary to really clear the PTE.
+            long cleared = k.mms.clearPte(mm, va);
+            k.mms.setPte(mm, va, cleared);
         }
     }
 }

@@ -3,7 +3,16 @@ package dev.pagetwin.impl.path.shared;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.spec.id.PfnNo;
 
-/** The page allocator. */
+/**
+ * The page allocator. It has no free list and makes no choice: the caller names the frames to allocate.
+ *
+ * <p>Hardware keeps a page's memory tags in other frames, the page's <em>tag storage</em>. Some machines lend unused
+ * tag storage out for ordinary data. There the kernel must <em>reserve</em> a page's tag storage before the page can
+ * have tags. On all other machines, every page always has its storage.
+ *
+ * <p>{@code k} is the kernel's state: {@code k.frames} holds the page frames, {@code k.storage} manages the tag
+ * storage, and {@code k.arch} has the architecture's hooks.
+ */
 public class PageAlloc extends KernelPath {
     public PageAlloc(Core k) {
         super(k);
@@ -13,20 +22,29 @@ public class PageAlloc extends KernelPath {
      * {@code get_page_from_freelist} and {@code prep_new_page}: allocates the frame with one reference.
      *
      * @param zero whether to zero the data and, if {@code tagged}, the tags
-     * @param tagged whether it needs tag storage ({@code __GFP_TAGGED})
+     * @param tagged whether the page is going to have tags, and so needs tag storage ({@code __GFP_TAGGED})
      */
     public void alloc(@PfnNo int pfn, boolean zero, boolean tagged) {
-        alloc(pfn, 0, zero, tagged, tagged);
+        alloc(pfn, /* order= */ 0, zero, tagged, /* zeroTags= */ tagged);
     }
 
-    /** {@code vma_alloc_folio}: allocates 2^order aligned frames as a folio with one reference. */
+    /** {@code vma_alloc_folio}: the same for a folio of this order, which starts at {@code pfn}. */
     public void alloc(@PfnNo int pfn, int order, boolean zero, boolean tagged) {
-        alloc(pfn, order, zero, tagged, tagged);
+        alloc(pfn, order, zero, tagged, /* zeroTags= */ tagged);
     }
 
-    /** Allocates a folio. Unless {@code zeroTags}, tag initialisation is deferred until it is mapped. */
+    /**
+     * Allocates a folio with one reference, and lets the caller choose when its tags are initialised.
+     *
+     * @param zero whether to zero the data
+     * @param tagged whether to try to reserve tag storage
+     * @param zeroTags whether to zero the tags together with the data. Tags that are not zeroed here are initialised
+     *     when the folio is mapped
+     */
     public void alloc(@PfnNo int pfn, int order, boolean zero, boolean tagged, boolean zeroTags) {
-        for (int i = 0; i < 1 << order; i++) {
+        int pages = 1 << order;
+        for (int i = 0; i < pages; i++) {
+            // If the frame is unused tag storage that the architecture still holds, ask for it back.
             k.storage.beforeAllocation(Ids.pfn(pfn + i));
             k.frames.allocate(Ids.pfn(pfn + i));
         }
@@ -35,27 +53,34 @@ public class PageAlloc extends KernelPath {
             // arch_alloc_page: reserves tag storage for a new folio, if possible without blocking.
             k.storage.tryReserve(pfn);
         }
-        for (int i = 0; i < 1 << order; i++) {
+        for (int i = 0; i < pages; i++) {
             @PfnNo int subpage = Ids.pfn(pfn + i);
-            prepNewPage(subpage, zero, zero && zeroTags && k.storage.hasStorage(subpage));
+            boolean zeroTagsNow = zero && zeroTags && k.storage.hasStorage(subpage);
+            prepNewPage(subpage, zero, zeroTagsNow);
         }
     }
 
     /** Whether a free frame is unavailable for data because it is reserved, or being reserved, for tags. */
     public boolean unavailableForData(@PfnNo int frame) {
-        return k.storage.unavailableForData(frame, k.storage.claimsAll() && k.mms.anyTagged());
+        // One policy reserves all tag storage at once, for as long as any process has a VM_MTE VMA.
+        boolean allStorageIsReserved = k.storage.claimsAll() && k.mms.anyTagged();
+        return k.storage.unavailableForData(frame, allStorageIsReserved);
     }
 
-    /** Whether a tagged allocation, which lacks {@code ALLOC_CMA}, may use the frame. */
+    /**
+     * Whether the frame may be allocated for a tagged page. Lent tag storage may not, because it cannot have tags
+     * itself. Linux ensures that by leaving {@code ALLOC_CMA} out of a tagged allocation.
+     */
     public boolean allowsTaggedAlloc(@PfnNo int frame) {
         return k.storage.taggable(frame);
     }
 
+    /** Calls the hook for a newly allocated page. Separate so that a subclass can override it with a deliberate bug. */
     protected void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {
         k.arch.prepNewPage(pfn, zero, zeroTags);
     }
 
-    /** {@code free_unref_folios}: the folio's frames are free; their tag memory stays as it is. */
+    /** {@code free_unref_folios}: frees the folio's frames, and releases their tag storage. Does not erase the tags. */
     public void free(@PfnNo int pfn) {
         int pages = k.frames.pages(pfn);
         @PfnNo int head = k.frames.head(pfn);
@@ -63,7 +88,7 @@ public class PageAlloc extends KernelPath {
         for (int i = 0; i < pages; i++) {
             k.arch.freePagesPrepare(Ids.pfn(head + i));
         }
-        // The folio stays whole until the hook has seen each of its pages.
+        // This is a second loop because freePagesPrepare must see each page as a part of the intact folio.
         for (int i = 0; i < pages; i++) {
             k.frames.release(Ids.pfn(head + i));
         }

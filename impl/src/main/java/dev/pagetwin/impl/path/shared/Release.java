@@ -9,13 +9,14 @@ import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * Drops references to pages and swap slots, and frees them when the last is gone. Also adds folios to the swap cache
- * and removes them, since the swap cache holds a reference on both the page and its slot. {@code k} is the kernel's
- * state. Small protected methods exist so that a subclass can override one with a deliberate bug.
+ * Drops references to pages and swap slots, and frees a page or slot when its last reference is gone. Also adds folios
+ * to the swap cache and removes them, since the swap cache holds a reference on both the page and its slot.
+ * {@code k} is the kernel's state. Small protected methods exist so that a subclass can override one with a deliberate
+ * bug.
  *
- * <p>A slot is in use while it has a <em>swap count</em>, which counts its swap entries, or {@code SWAP_HAS_CACHE}. An
- * unused slot may wait in the <em>swap slot cache</em> before it is freed. Despite the similar name that is not the
- * swap cache: it holds no pages.
+ * <p>A slot's <em>swap count</em> is the number of swap entries that refer to it. The slot is in use while that count
+ * is above 0, or while the slot has the flag {@code SWAP_HAS_CACHE}. An unused slot may wait in the
+ * <em>swap slot cache</em> before it is freed. Despite its name, that cache is not the swap cache: it holds no pages.
  *
  * <p>For example, the last process that maps a page in the swap cache exits. {@link #unmap} removes the mapping. No
  * swap entry refers to the slot, so {@link #freeSwapCache} takes the page out of the swap cache, which releases the
@@ -29,8 +30,8 @@ public class Release extends KernelPath {
     // ---- pages
 
     /**
-     * Ends the isolation of a folio by reclaim or migration: unlocks it, and drops the reference that came with the
-     * lock.
+     * Unlocks a folio, and also drops a reference. Reclaim and migration take the lock and a reference together when
+     * they isolate a folio, and this method undoes both.
      */
     public void unlock(@PfnNo int pfn) {
         k.frames.setLock(pfn, FolioLock.NONE);
@@ -60,6 +61,7 @@ public class Release extends KernelPath {
 
     /** {@code unpin_user_page}: drops the pin that was taken through this address, and the pin's reference. */
     public void unpin(int mm, @VpnNo int va) {
+        // k.mms.pin only looks up the page that is pinned here.
         @PfnNo int pfn = k.mms.pin(mm, va);
         k.mms.removePin(mm, va);
         k.frames.addPin(pfn, -1);
@@ -70,8 +72,8 @@ public class Release extends KernelPath {
 
     /** {@code swap_free}: decrements the swap count. Frees the slot at zero, unless it has {@code SWAP_HAS_CACHE}. */
     public void swapFree(@SlotNo int slot) {
-        // decrementCount returns false if the count was 0 already.
-        if (k.swap.decrementCount(slot)) {
+        boolean hadSwapEntry = k.swap.decrementCount(slot);
+        if (hadSwapEntry) {
             freeIfUnused(slot);
         }
     }
@@ -134,7 +136,7 @@ public class Release extends KernelPath {
         @PfnNo int head = k.frames.head(pfn);
         @SlotNo int slot = k.frames.slot(head);
         int pages = k.frames.pages(pfn);
-        // As in put_swap_folio, the slots of a large folio are freed at once if none of them has a swap entry.
+        // As in put_swap_folio: if no slot of a large folio has a swap entry, the slots bypass the swap slot cache.
         boolean skipsSlotCache = pages > 1 && !swapped(pfn);
         k.frames.setSlot(pfn, Ids.NO_SLOT);
         for (int i = 0; i < pages; i++) {
@@ -151,12 +153,12 @@ public class Release extends KernelPath {
     }
 
     /**
-     * As {@link #deleteFromSwapCache}, for a clean folio whose slots stay in use. The slots then hold the only copy of
-     * its data.
+     * The last step of a swap-out: calls an arch hook, and then {@link #deleteFromSwapCache}. The folio is clean, and
+     * swap entries keep its slots in use. Afterwards the slots hold the only copy of the data.
      */
     public void dropFromSwapCache(@PfnNo int head) {
-        // This hook is the architecture's last chance to save the folio's tags. It may allocate memory between
-        // beginAllocations and endAllocations. NEVER means that none of these allocations is made to fail.
+        // This hook is the architecture's last chance to save the folio's tags. The calls around it permit it to
+        // allocate memory. FailNth.NEVER means that no allocation failure is injected.
         k.tagAccess.beginAllocations(FailNth.NEVER);
         k.arch.swapCacheDropped(head, k.frames.slot(head));
         k.tagAccess.endAllocations();
@@ -182,6 +184,7 @@ public class Release extends KernelPath {
         return false;
     }
 
+    /** Whether any swap entry refers to the slot. */
     protected boolean hasUsers(@SlotNo int slot) {
         return k.swap.count(slot) > 0;
     }

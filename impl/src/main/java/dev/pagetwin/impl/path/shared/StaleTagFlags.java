@@ -5,45 +5,56 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.function.LongSupplier;
 
 /**
- * Simulates, without a second thread, a hook that loses the race to initialise a page's tags. The race is:
+ * Simulates a race in which two tasks initialise the memory tags of one page, without using a second thread. Each task
+ * runs a <em>hook</em>, a method of the architecture's code for tags. For the task that loses, the race goes like this:
  *
  * <ol>
- *   <li>The hook tests the page's tag flags and finds them clear.
- *   <li>The hook is preempted, and another task initialises the tags.
+ *   <li>Its hook tests the page's tag flags, such as {@code PG_mte_tagged}, and finds them clear.
+ *   <li>The hook is preempted, and the other task initialises the tags and sets the flags.
  *   <li>The hook goes on, and takes its first lock or makes its first write.
  * </ol>
  *
- * <p>Until step 3 the hook has only read. So the model runs the whole hook after step 2, and gives it <em>stale</em>
- * flags ("not tagged") until it takes a lock or writes. {@link TagAccess} asks this class at each such call.
+ * <p>Before step 3 the hook changes nothing, so it need not really start before step 2. Instead the model runs the
+ * whole hook after step 2, and shows it <em>stale</em> flags: they read as clear until the hook takes a lock or writes.
+ *
+ * <p>Hooks access the page through {@link TagAccess}. That class calls {@link #readsStale} for each read of the flags,
+ * and {@link #end} for each lock or write.
  */
 public final class StaleTagFlags {
-    /** A hook that reads the flags more often than this is polling them, and must see them change. */
-    private static final int MAX_READS = 8;
+    /**
+     * The most stale reads that one hook gets. A hook that reads the flags more often is waiting in a loop for them to
+     * change, and would hang if they stayed stale.
+     */
+    private static final int MAX_STALE_READS = 8;
 
-    private LongSupplier designState = () -> 0;
+    /** Computes a hash of the hooks' own fields and locks. Constant unless {@link #watch} replaces it. */
+    private LongSupplier hookStateHash = () -> 0;
 
-    /** The hash of the design's state before the hooks ran. */
-    private long stateAtEntry;
+    /** The value of {@link #hookStateHash} when {@link #resume} began. */
+    private long hashAtEntry;
 
     /** The page whose flags read as clear, or {@link Ids#NO_PFN}. */
-    private @PfnNo int page = Ids.NO_PFN;
+    private @PfnNo int stalePage = Ids.NO_PFN;
 
     /** How often the running hook has read the page's flags. */
     private int reads;
 
     StaleTagFlags() {}
 
-    /** Sets a hash of the design's fields and locks. A hook that changes it may have taken a lock of its own. */
+    /**
+     * Sets the function that hashes the hooks' own fields and locks. A hook may use a Java lock of its own, which
+     * {@link TagAccess} cannot see. So any change of this hash counts as taking a lock, and ends the stale reads.
+     */
     public void watch(LongSupplier hash) {
-        designState = hash;
+        hookStateHash = hash;
     }
 
-    /** Runs hooks, each as if it had begun while the page was untagged. */
+    /** Runs the losing task's hooks in order. Each hook starts with stale flags for the page {@code pfn}. */
     public void resume(@PfnNo int pfn, Runnable... hooks) {
-        stateAtEntry = designState.getAsLong();
+        hashAtEntry = hookStateHash.getAsLong();
         try {
             for (Runnable hook : hooks) {
-                page = pfn;
+                stalePage = pfn;
                 reads = 0;
                 hook.run();
             }
@@ -52,16 +63,21 @@ public final class StaleTagFlags {
         }
     }
 
-    /** Counts a read of the page's flags, and returns whether it must see them as clear. */
+    /** Counts a read of the page's flags, and returns whether the hook must see them as clear. */
     boolean readsStale(@PfnNo int pfn) {
-        if (pfn == page && (++reads > MAX_READS || designState.getAsLong() != stateAtEntry)) {
-            end();
+        if (pfn != stalePage) {
+            return false;
         }
-        return pfn == page;
+        reads++;
+        if (reads > MAX_STALE_READS || hookStateHash.getAsLong() != hashAtEntry) {
+            end();
+            return false;
+        }
+        return true;
     }
 
-    /** Ends the stale reads, because the hook takes a lock or writes. */
+    /** Ends the stale reads. From now on the hook sees the real flags. */
     void end() {
-        page = Ids.NO_PFN;
+        stalePage = Ids.NO_PFN;
     }
 }

@@ -36,7 +36,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       page gets its storage.
  *   <li>It helps to simulate a race in which two tasks initialise the tags of one page. The hook of the slower task has
  *       a <em>stale view</em>: {@link #tagged} tells it that the page is untagged, although the other task has tagged
- *       the page. Each method that takes a lock or writes ends that view, by calling {@code staleFlags.end()}.
+ *       the page. The hook sees the truth again once it takes a lock or writes. That is why each such method here calls
+ *       {@code staleFlags.end()}.
  * </ul>
  *
  * <p>For example, the hook that runs before a page is written to swap may call {@link #tagged}, take a buffer from
@@ -59,9 +60,9 @@ public final class TagAccess implements ArchEnv {
     private final Set<byte[]> liveBuffers = Collections.newSetFromMap(new IdentityHashMap<>());
 
     /**
-     * The number of buffers that had leaked before the current state was saved. The checker saves states as
-     * <em>snapshots</em>, and returns to them later. A snapshot records how many buffers were allocated. When the
-     * design loads the snapshot, it allocates again each buffer that it knows of. Any shortfall had leaked.
+     * The number of buffers that had already leaked when the checker saved the current <em>snapshot</em>, a copy of the
+     * kernel's state to which it can return. For example, a snapshot records that 3 buffers were allocated. When the
+     * design loads the snapshot, it allocates again the 2 buffers that it knows of. So 1 buffer had leaked.
      */
     private int leakedBuffers;
 
@@ -72,7 +73,7 @@ public final class TagAccess implements ArchEnv {
     private final byte[] snapshotByte = new byte[1];
 
     /**
-     * Tests whether the design has lost its last reference to any of the given buffers. Null until
+     * Returns true if the design no longer has a reference to one of the given buffers. Null until
      * {@link #findLostBuffersBy} sets it.
      */
     private @Nullable Predicate<Set<byte[]>> lostBufferTest;
@@ -80,7 +81,7 @@ public final class TagAccess implements ArchEnv {
     /** Which allocations of the running hook are made to fail. Null while allocations are forbidden. */
     private @Nullable FailNth injectedFailures;
 
-    /** The allocations that were tried since {@link #beginAllocations}. */
+    /** The number of allocations that were tried since {@link #beginAllocations}. */
     private int allocations;
 
     TagAccess(Geometry geometry, Frames frames, SwapMap swap, AddressSpaces mms, PageCache cache, TagStorage storage) {
@@ -92,7 +93,7 @@ public final class TagAccess implements ArchEnv {
         this.storage = storage;
     }
 
-    /** Permits allocations until {@link #endAllocations}, and starts to count them. */
+    /** Permits allocations until {@link #endAllocations}, and counts them. {@code injected} says which are to fail. */
     public void beginAllocations(FailNth injected) {
         injectedFailures = injected;
         allocations = 0;
@@ -113,7 +114,10 @@ public final class TagAccess implements ArchEnv {
         return geometry;
     }
 
-    /** Reads the page's tags into {@code packed}: the parked tags if there are any, or else the tags in the frame. */
+    /**
+     * Reads the page's tags into {@code packed}, two tags to a byte. These are the parked tags if there are any, or
+     * else the tags in the frame.
+     */
     @Override
     public void readTags(@PfnNo int pfn, byte[] packed) {
         byte[] parked = storage.savedTags(pfn);
@@ -130,6 +134,7 @@ public final class TagAccess implements ArchEnv {
         if (hasTagStorage(pfn)) {
             frames.writeTags(pfn, packed);
         } else {
+            // Park the tags.
             storage.saveTags(pfn, packed);
         }
     }
@@ -140,6 +145,7 @@ public final class TagAccess implements ArchEnv {
         if (hasTagStorage(pfn)) {
             frames.zeroTags(pfn);
         } else {
+            // Park tags that are all zero.
             storage.saveTags(pfn, new byte[geometry.tagBytes()]);
         }
     }
@@ -163,7 +169,10 @@ public final class TagAccess implements ArchEnv {
         return storage.tagged(pfn) && !staleFlags.readsStale(pfn);
     }
 
-    /** Sets {@code PG_mte_tagged}. A page without tag storage does not use the flag: its parked tags stand for it. */
+    /**
+     * Sets {@code PG_mte_tagged}. A page without tag storage does not use the flag: it counts as tagged if it has
+     * parked tags.
+     */
     @Override
     public void setTagged(@PfnNo int pfn) {
         staleFlags.end();
@@ -185,7 +194,7 @@ public final class TagAccess implements ArchEnv {
         if (hasTagStorage(pfn)) {
             return frames.tryTagLock(pfn);
         }
-        // A page without tag storage does not use PG_mte_lock. Its tags are uninitialised unless it has parked tags.
+        // A page without tag storage does not use PG_mte_lock. The caller wins unless the page has parked tags already.
         return !storage.isParked(pfn);
     }
 
@@ -201,7 +210,7 @@ public final class TagAccess implements ArchEnv {
         staleFlags.end();
     }
 
-    /** The switch with which the caller gives a hook the stale view of a page. */
+    /** The object through which the kernel runs a hook with the stale view of a page. */
     public StaleTagFlags staleFlags() {
         return staleFlags;
     }
@@ -243,7 +252,7 @@ public final class TagAccess implements ArchEnv {
     /**
      * Counts an allocation by the running hook, and returns false if it is made to fail. Allocates nothing itself.
      *
-     * @throws IllegalStateException if the running hook must not sleep or cannot fail
+     * @throws IllegalStateException if the running hook was not permitted to allocate by {@link #beginAllocations}
      */
     @Override
     public boolean allocTagBuffer() {
@@ -291,8 +300,8 @@ public final class TagAccess implements ArchEnv {
     }
 
     /**
-     * Whether the design has lost a buffer that is still allocated. Without a test from {@link #findLostBuffersBy}, a
-     * buffer counts as lost if no page is swapped out or migrating, since nothing can need saved tags then.
+     * Whether the design has leaked a buffer of {@link #liveBuffers}. {@link #lostBufferTest} decides that, if it is
+     * set. Otherwise a live buffer counts as leaked once no page can need saved tags any more.
      */
     private boolean hasLostLiveBuffer() {
         if (liveBuffers.isEmpty()) {
@@ -332,8 +341,8 @@ public final class TagAccess implements ArchEnv {
     }
 
     /**
-     * Whether a page may be swapped out or migrating, so that the design may still need saved tags: a slot is in use,
-     * or a folio is locked, as it is during reclaim and migration.
+     * Whether any page may still need saved tags, because it is swapped out or migrating. The test is cautious: it is
+     * true if any swap slot is in use, or if any folio is locked, as it is during reclaim and migration.
      */
     public boolean mayNeedSavedTags() {
         for (int slot = 0; slot < geometry.slots(); slot++) {

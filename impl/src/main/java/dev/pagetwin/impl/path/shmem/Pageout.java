@@ -16,15 +16,23 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code shrink_folio_list} for shmem. {@link #isolate} locks a page of the page cache, and {@link #unmap} clears each
- * of its PTEs. A page that was never written is freed by {@link #drop}. {@link #writepage} moves any other page to the
- * swap cache, and {@link Reclaim} then writes it out. {@link #putback} unlocks the page early, after any step.
+ * {@code shrink_folio_list} for shmem: reclaims a page of the shared memory file. Other threads may run between the
+ * steps:
+ *
+ * <ol>
+ *   <li>{@link #isolate} locks the page.
+ *   <li>{@link #unmap} clears each of its PTEs.
+ *   <li>If the page was never written to, {@link #drop} frees it. Otherwise {@link #writepage} moves it from the page
+ *       cache to the swap cache, and {@link Reclaim} then writes it to the swap device.
+ * </ol>
+ *
+ * <p>To give up between two steps, reclaim calls {@link #putback}, which unlocks the page.
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
  * state ({@link Core}), of which this class uses:
  *
  * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
  *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
  *   <li>{@code k.swap}: the swap slots and the swap cache.
  *   <li>{@code k.cache}: the page cache of the model's one shmem file.
@@ -50,6 +58,7 @@ public class Pageout extends KernelPath {
         super(k);
     }
 
+    /** Requires a page that {@link #isolate} has locked. */
     private @Nullable Rejection requireIsolated(@PfnNo int pfn) {
         return k.guards.isolated(pfn, FolioLock.PAGEOUT);
     }
@@ -98,7 +107,10 @@ public class Pageout extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** {@code __remove_mapping} of a page that was never written. Fails with EBUSY if it has an extra reference. */
+    /**
+     * {@code __remove_mapping}: frees a page that was never written to. Fails with EBUSY if the page has an extra
+     * reference. Unlocks the page in both cases.
+     */
     public long drop(@PfnNo int pfn) {
         Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
@@ -137,8 +149,8 @@ public class Pageout extends KernelPath {
             return ResultCode.failed(Errno.ENOSPC);
         }
         int fileOffset = k.cache.offset(pfn);
-        // A shmem PTE is cleared without a swap entry. So an architecture that normally saves tags at unmap must save
-        // them here instead. Its hook may allocate only between beginAllocations and endAllocations.
+        // Some architectures save tags when a swap entry replaces a PTE. That never happens for shmem, so this hook
+        // lets them save the tags instead. The calls around it permit it to allocate memory.
         k.tagAccess.beginAllocations(failingAllocations);
         boolean saved = k.arch.shmemWritepage(fileOffset, slot, pfn);
         k.tagAccess.endAllocations();
@@ -153,6 +165,7 @@ public class Pageout extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Requires an isolated page that is neither mapped nor pinned, and a slot that can be allocated. */
     private @Nullable Rejection writepageGuard(@PfnNo int pfn, @SlotNo int slot, FailNth failingAllocations) {
         Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
@@ -169,7 +182,7 @@ public class Pageout extends KernelPath {
             return rejection;
         }
         boolean savesTags = slot != Ids.NO_SLOT && k.arch.savesAtUnmap() && k.storage.tagged(pfn);
-        // An allocation failure can be injected only into a step that allocates.
+        // The step allocates memory only to save tags. If it saves none, there is no allocation that could fail.
         return failingAllocations.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }
 

@@ -21,15 +21,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * offset the page cache holds a hole, a page or a swap entry.
  *
  * <p>{@link #fault} maps only a page that is in the page cache. If the offset is a hole, {@link #add} must first put a
- * new page there. If the offset has a swap entry, three steps must first bring the page back: {@link #lookup} searches
- * the swap cache, {@code SwapIn.read} reads the slot after a miss, and {@link #swapIn} moves the page from the swap
- * cache to the page cache.
+ * new page there. If the offset has a swap entry, these steps must first bring the page back:
+ *
+ * <ol>
+ *   <li>{@link #lookup} searches the swap cache.
+ *   <li>After a miss, {@code SwapIn.read} reads the slot into the swap cache. Anonymous memory uses that step too.
+ *   <li>{@link #swapIn} moves the page from the swap cache to the page cache.
+ * </ol>
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
  * state ({@link Core}), of which this class uses:
  *
  * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
  *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
  *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
  *   <li>{@code k.swap}: the swap slots and the swap cache.
@@ -81,7 +85,10 @@ public class Shmem extends KernelPath {
      * @param pfn the frame to allocate, or {@link Ids#NO_PFN} to make the allocation fail with ENOMEM
      */
     public long add(int off, @PfnNo int pfn) {
-        Rejection rejection = k.cache.hole(off) ? k.guards.canAllocate(pfn, /* tagged= */ false) : Rejection.POPULATED;
+        if (!k.cache.hole(off)) {
+            return ResultCode.rejected(Rejection.POPULATED);
+        }
+        Rejection rejection = k.guards.canAllocate(pfn, /* tagged= */ false);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -108,7 +115,7 @@ public class Shmem extends KernelPath {
         return VmaFlags.prot(vma).readable() ? null : Rejection.NOT_PERMITTED;
     }
 
-    /** {@code shmem_fault} and {@code finish_fault}: a page of the page cache is mapped as the VMA permits. */
+    /** {@code shmem_fault} and {@code finish_fault}: maps a page of the page cache, with the VMA's protection. */
     public long fault(int mm, @VpnNo int va, boolean write) {
         Rejection rejection = faultGuard(mm, va, write);
         if (rejection != null) {
@@ -199,11 +206,12 @@ public class Shmem extends KernelPath {
         return unchanged ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
     }
 
+    /** Requires a fault that {@link #lookup} has begun, and whose page is ready to be moved. */
     private @Nullable Rejection swapInGuard(int mm) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
-        // A private VMA has the file offset -1, and SwapIn.map ends its faults.
+        // Only a shared VMA has a file offset. A private VMA has -1, and the class SwapIn handles its faults.
         boolean isSwapFaultInSharedVma = k.calls.is(mm, CallKind.SWAPPING_IN) && k.mms.offset(mm, k.calls.va(mm)) >= 0;
         if (!isSwapFaultInSharedVma) {
             return Rejection.NO_SUCH_CALL;
@@ -266,7 +274,7 @@ public class Shmem extends KernelPath {
     /** {@code shmem_unuse}: swapoff moves a page from the swap cache to the page cache. */
     public long unuse(int off) {
         @SlotNo int slot = k.cache.slot(off);
-        // A swapoff must be running, and if the offset has a slot, it must be running on that slot's device.
+        // Swapoff must be running on the slot's device. If the offset has no slot, a swapoff on any device passes here.
         boolean onOtherDevice = slot != Ids.NO_SLOT && k.swap.deviceStateOf(slot) != SwapDeviceState.IN_SWAPOFF;
         if (!k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF) || onOtherDevice) {
             return ResultCode.rejected(Rejection.NO_SWAPOFF_RUNNING);

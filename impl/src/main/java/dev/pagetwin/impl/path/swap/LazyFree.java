@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * state ({@link Core}), of which this class uses:
  *
  * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.frames}: the page frames. {@code head} finds a folio's first page.
  *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
  *   <li>{@code k.swap}: the swap slots and the swap cache.
  *   <li>{@code k.guards}: preconditions that several steps share.
@@ -76,20 +76,21 @@ public class LazyFree extends KernelPath {
     }
 
     /**
-     * Whether the page can become lazyfree. It must be a single page that is not a KSM page, and no other process may
-     * need its content. If it is in the swap cache, it must be able to leave.
+     * Whether the page can become lazyfree. It must not be a KSM page or part of a large folio, and no other process
+     * may need its content. If it is in the swap cache, it must be possible to remove it from there.
      */
     private boolean canMark(int mm, @PfnNo int pfn) {
-        boolean cached = k.frames.inSwapCache(pfn);
-        // Linux locks the page only to remove it from the swap cache or to clear its dirty flag. It does not wait for
-        // the lock.
-        boolean needsLock = cached || k.frames.dirty(pfn);
         if (k.frames.large(pfn) || isKsm(pfn)) {
             return false;
         }
-        if (!mappedOnce(pfn) && !sparesOtherProcesses(mm, pfn)) {
+        boolean isSafeForOthers = mappedOnce(pfn) || sparesOtherProcesses(mm, pfn);
+        if (!isSafeForOthers) {
             return false;
         }
+        // Linux locks the page only to remove it from the swap cache or to clear its dirty flag. If another thread
+        // holds the lock, Linux skips the page.
+        boolean cached = k.frames.inSwapCache(pfn);
+        boolean needsLock = cached || k.frames.dirty(pfn);
         if (needsLock && k.frames.locked(pfn)) {
             return false;
         }
@@ -101,22 +102,25 @@ public class LazyFree extends KernelPath {
         return k.frames.ksm(pfn);
     }
 
-    /** Whether the page has no other mapping that would lose its content. */
+    /** Whether only one PTE maps the page, so that no other process can need its content. */
     protected boolean mappedOnce(@PfnNo int pfn) {
         return k.frames.mapcount(pfn) == 1;
     }
 
     /**
-     * Whether discarding a shared folio loses nothing that another process needs. The folio must be clean, unlocked and
-     * outside the swap cache. Unless it is lazyfree already, all PTEs of other processes must be dirty, since reclaim
-     * keeps a folio with a dirty PTE.
+     * Whether {@code mm} may mark a folio lazyfree although other processes map it too. Those processes must not lose
+     * their data. Reclaim never discards a folio that has a dirty PTE, so they are safe if all their PTEs are dirty.
+     * The folio itself must be clean, unlocked and outside the swap cache.
      */
     public boolean sparesOtherProcesses(int mm, @PfnNo int pfn) {
         if (k.frames.dirty(pfn) || k.frames.inSwapCache(pfn) || k.frames.locked(pfn)) {
             return false;
         }
-        // The PTEs need no check if the folio is lazyfree already.
-        for (int other = 0; other < k.geometry.mms() && !k.frames.lazyFree(pfn); other++) {
+        if (k.frames.lazyFree(pfn)) {
+            // Marking the folio again adds no risk.
+            return true;
+        }
+        for (int other = 0; other < k.geometry.mms(); other++) {
             if (other != mm && k.mms.alive(other) && hasCleanPte(other, k.frames.head(pfn))) {
                 return false;
             }
@@ -127,7 +131,7 @@ public class LazyFree extends KernelPath {
     /** Whether the address space maps any page of the folio with a clean PTE. */
     private boolean hasCleanPte(int mm, @PfnNo int head) {
         // firstWithPage finds the next present PTE or migration entry in a range, or returns NO_VPN.
-        @VpnNo int va = k.mms.firstWithPage(mm, 0, k.mms.lastVa());
+        @VpnNo int va = k.mms.firstWithPage(mm, /* first= */ 0, k.mms.lastVa());
         while (va != Ids.NO_VPN) {
             long pte = k.mms.pte(mm, va);
             if (PteCodec.isPresent(pte) && !PteCodec.isDirty(pte) && k.frames.head(PteCodec.pfn(pte)) == head) {
@@ -138,7 +142,10 @@ public class LazyFree extends KernelPath {
         return false;
     }
 
-    /** Takes the page out of the swap cache, and makes both the page and its PTE clean, so that a later store shows. */
+    /**
+     * Makes the page lazyfree, and takes it out of the swap cache. Cleans both the page and its PTE, so that a dirty
+     * bit later proves that the process has stored to the page again.
+     */
     private void markPage(int mm, @VpnNo int va, @PfnNo int pfn) {
         if (k.frames.inSwapCache(pfn)) {
             k.release.deleteFromSwapCache(pfn);
@@ -152,7 +159,8 @@ public class LazyFree extends KernelPath {
     // ---- discard
 
     /**
-     * {@code try_to_unmap_one} for a lazyfree page. Fails with EBUSY if it is dirty or has an extra reference.
+     * {@code try_to_unmap_one} for a lazyfree page: clears the PTE, and leaves no swap entry. Fails with EBUSY if the
+     * page is dirty or has an extra reference. The page then stays mapped, and is no longer lazyfree.
      *
      * @param busy whether to act as if another thread held a brief extra reference to the folio
      */
@@ -170,8 +178,8 @@ public class LazyFree extends KernelPath {
         k.release.keepDirty(pte, pfn);
         if (hasExtraReference(pfn, busy) || isRedirtied(pfn)) {
             if (k.frames.large(pfn)) {
-                // Linux clears the PTE before these tests, and then restores it. Only for a large folio does that leave
-                // a trace: it breaks up a contpte block, a group of PTEs that share one TLB entry.
+                // Linux clears the PTE before these tests, and restores it now. That breaks up any contpte block, a
+                // group of PTEs that share one TLB entry. Only large folios have such blocks, so do the same for them.
                 long restored = k.mms.clearPte(mm, va);
                 k.mms.setPte(mm, va, restored);
             }
@@ -180,7 +188,8 @@ public class LazyFree extends KernelPath {
         }
         long cleared = k.mms.clearPte(mm, va);
         if (PteCodec.isDirty(cleared) && !PteCodec.isDirty(pte)) {
-            // Another CPU has stored to the page since the tests above. Put the PTE back.
+            // The model can simulate another CPU that stores to the page just before the PTE is cleared. That has
+            // happened, so put the PTE back.
             k.mms.setPte(mm, va, cleared);
             return keepRedirtied(pfn);
         }
@@ -189,7 +198,7 @@ public class LazyFree extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Keeps a folio to which another CPU stored between the check and the clearing of its PTEs. */
+    /** Gives up on discarding a folio to which another CPU has just stored: marks it dirty, and fails with EBUSY. */
     public long keepRedirtied(@PfnNo int pfn) {
         k.frames.setDirty(pfn, true);
         k.frames.setLazyFree(pfn, false);

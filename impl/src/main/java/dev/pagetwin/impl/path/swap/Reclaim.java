@@ -28,8 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>{@link #putback} ends the isolation early, after any step. The swap device stores no memory tags, so the
- * architecture must save them elsewhere. It does that either in {@link #unmap} or in {@link #writeback}, as
- * {@code k.arch.savesAtUnmap()} tells.
+ * architecture must save them elsewhere. It does that in {@link #unmap} if {@code k.arch.savesAtUnmap()} is true, and
+ * otherwise in {@link #writeback}.
  *
  * <p>For example, a page that one PTE maps is swapped out to a synchronous device:
  *
@@ -160,7 +160,8 @@ public class Reclaim extends KernelPath {
     // ---- unmap
 
     /**
-     * {@code try_to_unmap_one}: replaces a PTE with a swap entry. Fails with ENOMEM, or EBUSY if the page is pinned.
+     * {@code try_to_unmap_one}: replaces a PTE with a swap entry. Fails with ENOMEM if {@code swap_duplicate} or saving
+     * the tags fails, and with EBUSY if the page is pinned.
      *
      * @param dupFails whether to make {@code swap_duplicate}, which increments the slot's swap count, fail
      * @param failingAllocations which of the arch hook's memory allocations are made to fail. The step is rejected if a
@@ -174,7 +175,11 @@ public class Reclaim extends KernelPath {
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
         @SlotNo int slot = k.frames.slot(pfn);
-        if (dupFails || !k.swap.duplicate(slot)) {
+        if (dupFails) {
+            return ResultCode.failed(Errno.ENOMEM);
+        }
+        boolean duplicated = k.swap.duplicate(slot);
+        if (!duplicated) {
             return ResultCode.failed(Errno.ENOMEM);
         }
         // Read PageAnonExclusive before saveAndShare clears it, because the swap entry must record it.
@@ -188,8 +193,9 @@ public class Reclaim extends KernelPath {
     }
 
     /**
-     * Lets the arch hooks save the page's tags, and then clears {@code PageAnonExclusive}. If either fails, undoes the
-     * caller's {@code swap_duplicate} and returns the errno. Returns null on success.
+     * Lets the arch hooks save the page's tags. Then clears {@code PageAnonExclusive}, which Linux calls sharing the
+     * page. Returns null on success. If either part fails, undoes the caller's {@code swap_duplicate} and returns the
+     * errno.
      */
     protected @Nullable Errno saveAndShare(
             int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, FailNth failingAllocations) {
@@ -198,10 +204,10 @@ public class Reclaim extends KernelPath {
             return Errno.ENOMEM;
         }
         if (!tryShare(pfn)) {
-            // The page is pinned, so it stays mapped. The hook remapOne undoes the saving of the tags. Linux has
-            // cleared the PTE by now and puts it back, and clearAndRestore has the side effects of that.
+            // The page is pinned, so it must stay mapped. Let the architecture undo the saving of the tags.
             k.arch.remapOne(mm, va, pte, pfn);
             undoSwapDuplicateForPin(slot);
+            // Linux notices the pin only after it has cleared the PTE, and then restores the PTE. Do the same here.
             k.mapping.clearAndRestore(mm, va);
             return Errno.EBUSY;
         }
@@ -240,7 +246,7 @@ public class Reclaim extends KernelPath {
         // The step saves tags if the architecture saves them at unmap, the page has tags, the hook has something to
         // save for this PTE, and swap_duplicate does not fail first.
         boolean savesTags = k.arch.savesAtUnmap() && k.storage.tagged(pfn) && k.arch.savesForPte(pte, pfn) && !dupFails;
-        // An allocation failure can be injected only into a step that allocates.
+        // The step allocates memory only to save tags. If it saves none, there is no allocation that could fail.
         return failingAllocations.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }
 
@@ -262,11 +268,11 @@ public class Reclaim extends KernelPath {
         k.release.swapFree(slot);
     }
 
-    /** Replaces the PTE with the swap entry {@code nonPresent}, and drops its mapping and its reference. */
-    protected void unmapPte(int mm, @VpnNo int va, @PfnNo int pfn, long nonPresent) {
+    /** Replaces the PTE with the swap entry, and drops the page's mapping and the PTE's reference. */
+    protected void unmapPte(int mm, @VpnNo int va, @PfnNo int pfn, long swapEntry) {
         long cleared = k.mms.clearPte(mm, va);
         keepDirty(cleared, pfn);
-        k.mms.setPte(mm, va, nonPresent);
+        k.mms.setPte(mm, va, swapEntry);
         k.frames.removeRmap(pfn);
         k.release.put(pfn);
     }
@@ -279,8 +285,8 @@ public class Reclaim extends KernelPath {
     // ---- writeback
 
     /**
-     * {@code swap_writepage}: saves the tags and writes the data, or frees the swap cache if the swap count is 0. Fails
-     * with ENOMEM if saving tags fails.
+     * {@code swap_writepage}: saves the tags and writes the data. Fails with ENOMEM if saving the tags fails. If no
+     * swap entry refers to the folio's slots, writes nothing, and takes the folio out of the swap cache instead.
      *
      * @param failingAllocations which of the arch hook's memory allocations are made to fail. The step is rejected if a
      *     failure is requested although the step saves no tags
@@ -322,8 +328,8 @@ public class Reclaim extends KernelPath {
     }
 
     /**
-     * {@code arch_prepare_to_swap}: lets the arch hooks save the tags, even of a page whose data is all zero. Returns
-     * false if that fails.
+     * {@code arch_prepare_to_swap}: lets the arch hooks save the tags. Returns false if that fails. A page whose data
+     * is all zero may have tags too, so it is no exception.
      */
     protected boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
         return k.arch.prepareToSwapFolio(pfn, slot, k.frames.pages(pfn));
@@ -346,8 +352,9 @@ public class Reclaim extends KernelPath {
         if (!k.frames.dirty(pfn)) {
             return Rejection.CLEAN;
         }
+        // A folio without swap entries is not written, and so its tags are not saved either.
         boolean savesTags = !k.arch.savesAtUnmap() && anyTagged(pfn) && !hasNoSwapEntries(pfn);
-        // An allocation failure can be injected only into a step that allocates.
+        // The step allocates memory only to save tags. If it saves none, there is no allocation that could fail.
         return failingAllocations.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }
 
@@ -415,7 +422,10 @@ public class Reclaim extends KernelPath {
         return k.frames.dirty(pfn);
     }
 
-    /** Whether the folio's references are anything but exactly those of the swap cache and the isolation. */
+    /**
+     * Whether anyone but the swap cache and reclaim holds a reference to the folio. Also true for a folio that is not
+     * in the swap cache, since {@link #drop} must not free that either.
+     */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         int isolationReferences = 1;
         int swapCacheReferences = k.frames.pages(pfn);

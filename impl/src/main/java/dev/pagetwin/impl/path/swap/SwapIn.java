@@ -22,21 +22,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #lookup} searches the swap cache.
  *   <li>On a miss, {@link #read} reads the slot into a new page, or {@link #retry} gives up because another thread was
  *       faster.
- *   <li>{@link #map} restores the tags and installs the PTE, unless the PTE or the page has changed.
+ *   <li>{@link #map} restores the tags and installs the PTE. It gives up if another thread has meanwhile changed the
+ *       PTE, or taken the page out of the swap cache.
  * </ol>
  *
  * <p>For example, parent and child fault on the same slot, and both lookups miss. The parent's {@link #read} puts the
- * page in the swap cache. The child's read is now rejected, so the child takes {@link #retry}, and its next lookup
- * finds the page.
+ * page in the swap cache. The child can no longer read the slot, so it runs {@link #retry} and faults again. This time
+ * its lookup finds the page.
  *
- * <p>With <em>swap cache bypass</em> the page never enters the swap cache. Instead the fault <em>claims</em> the slot:
- * it sets {@code SWAP_HAS_CACHE}, so that no other thread reads or frees the slot.
+ * <p>On a synchronous device, a read may <em>bypass</em> the swap cache: the page never enters it. Instead the fault
+ * <em>claims</em> the slot: it sets {@code SWAP_HAS_CACHE}, so that no other thread reads or frees the slot.
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
  * state ({@link Core}), of which this class uses:
  *
  * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
  *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
  *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
  *   <li>{@code k.swap}: the swap slots and the swap cache.
@@ -59,8 +60,8 @@ public class SwapIn extends KernelPath {
     }
 
     /**
-     * Whether the fault in progress is in a shared VMA. {@link #read} serves such a fault too, but the class
-     * {@code Shmem} finishes it.
+     * Whether the fault in progress is in a shared VMA. The class {@code Shmem} begins and ends such a fault, and uses
+     * only {@link #read} and {@link #retry} of this class.
      */
     private boolean isFaultInSharedVma(int mm) {
         // Only a shared VMA has a file offset. A private VMA has -1.
@@ -105,7 +106,7 @@ public class SwapIn extends KernelPath {
      * {@code swap_read_folio}: allocates a page and reads the slot into it.
      *
      * @param pfn the frame to allocate, or {@link Ids#NO_PFN} to make the allocation fail, which ends the fault with
-     * ENOMEM
+     *     ENOMEM
      * @param bypass whether to claim the slot instead of adding the page to the swap cache
      */
     public long read(int mm, @PfnNo int pfn, boolean bypass) {
@@ -126,9 +127,10 @@ public class SwapIn extends KernelPath {
             k.release.addToSwapCache(pfn, slot);
         }
         k.frames.setData(pfn, k.swap.data(slot));
-        // Tell the arch hooks that the slot was read and, without bypass, which page of the swap cache has its data.
+        // Tell the arch hooks that the slot was read.
         k.arch.swapSlotRead(slot);
         if (!bypass) {
+            // Also tell them which page of the swap cache now has the slot's data.
             k.arch.swapCacheRead(slot, pfn);
         }
         // Record the new page in the fault in progress, for map().
@@ -139,7 +141,11 @@ public class SwapIn extends KernelPath {
     /** Requires a swap-in fault in progress that has no page yet. */
     public @Nullable Rejection needsPage(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.SWAPPING_IN);
-        return rejection == null && k.calls.page(mm) != Ids.NO_PFN ? Rejection.CACHED : rejection;
+        if (rejection != null) {
+            return rejection;
+        }
+        boolean hasPage = k.calls.page(mm) != Ids.NO_PFN;
+        return hasPage ? Rejection.CACHED : null;
     }
 
     /**
@@ -169,7 +175,9 @@ public class SwapIn extends KernelPath {
 
     // ---- map
 
-    /** Requires a swap-in fault in a private VMA that holds an unlocked page. */
+    /**
+     * Requires a swap-in fault in a private VMA. The fault must have found or read its page, which must be unlocked.
+     */
     public @Nullable Rejection canMap(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.SWAPPING_IN);
         if (rejection != null) {
@@ -238,8 +246,8 @@ public class SwapIn extends KernelPath {
     }
 
     /**
-     * Whether the PTE is still a swap entry for the slot. Its exclusive bit cannot change, since fork waits for the
-     * fault.
+     * Whether the PTE is still a swap entry for the slot. The entry's exclusive bit needs no check: only fork would
+     * clear it, and fork waits until the fault has ended.
      */
     public boolean pteSame(int mm, @VpnNo int va, @SlotNo int slot) {
         long pte = k.mms.pte(mm, va);
@@ -252,7 +260,7 @@ public class SwapIn extends KernelPath {
      */
     protected void mapPage(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean bypass, boolean writable) {
         restore(slot, pfn, bypass);
-        // An architecture restores tags either for the folio, in the call above, or for each PTE, in this hook.
+        // Some architectures restore the tags of the whole folio in the call above. Others use this hook for each PTE.
         k.arch.restoreOne(mm, va, k.mapping.swappedIn(mm, va, pfn), slot, pfn);
         install(mm, va, slot, pfn, writable);
         swapFree(slot);
@@ -276,11 +284,15 @@ public class SwapIn extends KernelPath {
         return k.frames.anonExclusive(pfn);
     }
 
-    /** Replaces the swap entry with a PTE for the page, and calls {@code arch_do_swap_page}. */
+    /**
+     * Replaces the swap entry with a PTE for the page, and calls {@code arch_do_swap_page}.
+     *
+     * @param writable whether an exclusive page gets a writable PTE
+     */
     public void install(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean writable) {
         long pte = k.mapping.swappedIn(mm, va, pfn);
-        // swappedIn never grants write access, so build the PTE again with the VMA's full protection.
         if (writable && mayWrite(pfn)) {
+            // swappedIn never grants write access, so build the PTE again with the VMA's full protection.
             pte = PteCodec.present(pfn, VmaFlags.prot(k.mms.vma(mm, va)), PteCodec.isTagged(pte), /* dirty= */ false);
         }
         k.mapping.map(mm, va, pte);
@@ -299,7 +311,7 @@ public class SwapIn extends KernelPath {
 
     // ---- retry
 
-    /** Ends the fault for a retry, after another thread read or freed the slot. */
+    /** Ends a fault whose slot another thread has read or freed since the lookup. The process may then fault again. */
     public long retry(int mm) {
         Rejection rejection = needsPage(mm);
         if (rejection != null) {

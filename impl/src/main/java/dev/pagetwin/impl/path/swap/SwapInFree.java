@@ -12,8 +12,14 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The end of {@code do_swap_page} when it frees the slot before it installs the PTE. This takes two steps,
- * {@link #slot} and {@link #setPte}, so that another thread can reuse the slot in between.
+ * The end of {@code do_swap_page}, in the case where the fault frees the swap slot before it installs the PTE. Linux
+ * does that when swap is nearly full, for example. {@link SwapIn} has begun the fault, and has found or read its page.
+ *
+ * <p>The work is split into two atomic steps, so that the checker can let another thread reuse the slot in between:
+ * {@link #slot} frees the slot, and {@link #setPte} installs the PTE. Each step returns a {@link ResultCode}.
+ *
+ * <p>{@code mm} is the number of the faulting address space, and {@code k} is the kernel's state. {@code k.calls} holds
+ * the fault's address, slot and page between the steps. {@code k.arch} has the architecture's hooks for memory tags.
  */
 public class SwapInFree extends KernelPath {
     private final SwapIn swapIn;
@@ -24,8 +30,8 @@ public class SwapInFree extends KernelPath {
     }
 
     /**
-     * Restores the tags, frees the slot and removes the page from the swap cache ({@code arch_swap_restore},
-     * {@code swap_free}, {@code folio_free_swap}).
+     * The first step: restores the tags, frees the slot and removes the page from the swap cache
+     * ({@code arch_swap_restore}, {@code swap_free}, {@code folio_free_swap}).
      */
     public long slot(int mm) {
         Rejection rejection = slotGuard(mm);
@@ -35,16 +41,24 @@ public class SwapInFree extends KernelPath {
         @VpnNo int va = k.calls.va(mm);
         @SlotNo int slot = k.calls.slot(mm);
         @PfnNo int pfn = k.calls.page(mm);
+        // Some architectures restore the tags in the first of these hooks, and others in the second.
         swapIn.restore(slot, pfn, /* bypass= */ false);
-        k.arch.restoreOne(mm, va, k.mapping.swappedIn(mm, va, pfn), slot, pfn);
+        long newPte = k.mapping.swappedIn(mm, va, pfn);
+        k.arch.restoreOne(mm, va, newPte, slot, pfn);
         k.release.swapFree(slot);
         k.release.freeSwap(pfn);
-        // Hide the stale swap entry, which no other thread can reach, so that swap counts match the page tables.
+        // Linux leaves the stale swap entry in place, where the page table lock hides it from other threads. The model
+        // clears it until the second step, because the checker compares each swap count with the entries that it finds.
         k.mms.setPte(mm, va, PteCodec.NONE);
+        // Record that the fault has only the second step left.
         k.calls.install(mm, va, slot, pfn);
         return ResultCode.OK;
     }
 
+    /**
+     * Returns the reason to reject {@link #slot}, or null if it may run. The fault's page must be a single page in the
+     * swap cache, and the PTE must still be an exclusive swap entry for the page's slot.
+     */
     private @Nullable Rejection slotGuard(int mm) {
         Rejection rejection = swapIn.canMap(mm);
         if (rejection != null) {
@@ -61,20 +75,20 @@ public class SwapInFree extends KernelPath {
         if (k.frames.writeback(pfn)) {
             return Rejection.UNDER_WRITEBACK;
         }
-        return k.mms.pte(mm, k.calls.va(mm)) == k.swap.entry(slot, /* exclusive= */ true)
-                ? null
-                : Rejection.NOT_EXCLUSIVE;
+        long pte = k.mms.pte(mm, k.calls.va(mm));
+        long exclusiveSwapEntry = k.swap.entry(slot, /* exclusive= */ true);
+        return pte == exclusiveSwapEntry ? null : Rejection.NOT_EXCLUSIVE;
     }
 
-    /** {@code set_pte_at} over a swap entry whose slot may have been reused. */
+    /** The second step: installs the PTE, without write access, and ends the fault ({@code set_pte_at}). */
     public long setPte(int mm) {
         return finishFault(mm, /* writable= */ false);
     }
 
     /**
-     * Does the work of {@link #setPte}.
+     * Does the work of {@link #setPte}. A write fault calls this method directly.
      *
-     * @param writable whether an exclusive page gets a writable PTE
+     * @param writable whether the PTE gets write access, if the VMA permits that
      */
     public long finishFault(int mm, boolean writable) {
         Rejection rejection = k.guards.inCall(mm, CallKind.INSTALLING);
@@ -85,8 +99,10 @@ public class SwapInFree extends KernelPath {
         @SlotNo int slot = k.calls.slot(mm);
         @PfnNo int pfn = k.calls.page(mm);
         k.calls.end(mm);
-        // Put back the stale swap entry that the first step hid, since the hooks see it in Linux.
+        // Put back the stale swap entry that the first step cleared, so that the hooks find the same old PTE as in
+        // Linux.
         k.mms.setPte(mm, va, k.swap.entry(slot, /* exclusive= */ true));
+        // Set PageAnonExclusive again.
         k.mapping.prepareRemap(pfn, /* exclusive= */ true);
         swapIn.install(mm, va, slot, pfn, writable);
         return ResultCode.OK;

@@ -9,15 +9,20 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.SwapDeviceState;
 
 /**
- * The start, completion and interruption of {@code swapoff}. {@link Readahead}, {@link Unuse} and {@link FreeSwap} do
- * the work in between.
+ * Starts and ends a {@code swapoff}. {@link #swapoff} starts it, and either {@link #finish} or {@link #interrupt} ends
+ * it. In between, other classes empty the device: {@link Readahead} reads each slot into the swap cache, {@link Unuse}
+ * maps the page, and {@link FreeSwap} takes it out of the swap cache.
+ *
+ * <p>Each public method is one atomic step, and returns a {@link ResultCode}. The step is <em>rejected</em>, and
+ * changes nothing, if a precondition does not hold. {@code k} is the kernel's state, and {@code k.swap} its swap
+ * devices. The protected methods exist so that a subclass can override one with a deliberate bug.
  */
 public class Swapoff extends KernelPath {
     public Swapoff(Core k) {
         super(k);
     }
 
-    /** Stops allocation from the swap device, and drains and disables the swap slot cache. */
+    /** Starts the swapoff: stops allocation from the device, and empties and disables the swap slot cache. */
     public long swapoff(int device) {
         if (k.swap.deviceState(device) != SwapDeviceState.ON) {
             return ResultCode.rejected(Rejection.SWAP_NOT_ON);
@@ -30,9 +35,13 @@ public class Swapoff extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** {@code disable_swap_slots_cache_lock}: every slot of the swap slot cache is free. */
+    /**
+     * {@code disable_swap_slots_cache_lock}: frees all slots in the swap slot cache, where unused slots wait to be
+     * freed. This covers every device, not only the device that is being removed.
+     */
     protected void drain() {
         for (int device = 0; device < k.geometry.devices(); device++) {
+            // To save time, stop as soon as the cache has no more slots of this device.
             for (int i = 0; i < k.geometry.slotsPerDevice() && k.swap.anyInSlotCache(device); i++) {
                 @SlotNo int slot = k.geometry.slot(device, i);
                 if (k.swap.inSlotCache(slot)) {
@@ -59,6 +68,7 @@ public class Swapoff extends KernelPath {
         return k.swap.inUse(device);
     }
 
+    /** {@code arch_swap_invalidate_area}: lets the architecture free all tags that it has saved for the device. */
     protected void invalidateArea(int device) {
         k.arch.swapInvalidateArea(device);
     }

@@ -12,12 +12,21 @@ import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code unuse_pte}: swapoff maps a page that is in the swap cache. */
+/**
+ * {@code unuse_pte}: swapoff replaces one swap entry with a PTE for the page. An earlier step has read the page into
+ * the swap cache.
+ *
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
+ * state, and {@code k.arch} has the architecture's hooks for memory tags. A method that returns a {@link Rejection}
+ * checks preconditions: it returns the reason why {@link #unuse} cannot run now, or null if it can. The protected
+ * methods exist so that a subclass can override one with a deliberate bug.
+ */
 public class Unuse extends KernelPath {
     public Unuse(Core k) {
         super(k);
     }
 
+    /** Replaces the swap entry at the address, as one atomic step. Returns a {@link ResultCode}. */
     public long unuse(int mm, @VpnNo int va) {
         Rejection rejection = guard(mm, va);
         if (rejection != null) {
@@ -28,7 +37,7 @@ public class Unuse extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Requires a swap entry on the device under swapoff, whose page is in the swap cache. */
+    /** Requires a swap entry on the device that swapoff is removing. The entry's page must be in the swap cache. */
     private @Nullable Rejection guard(int mm, @VpnNo int va) {
         if (!k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF)) {
             return Rejection.NO_SWAPOFF_RUNNING;
@@ -50,6 +59,7 @@ public class Unuse extends KernelPath {
         return pfn == Ids.NO_PFN ? Rejection.NOT_CACHED : folioGuard(mm, va, pfn);
     }
 
+    /** Requires a page that swapoff can map without waiting for another thread. */
     private @Nullable Rejection folioGuard(int mm, @VpnNo int va, @PfnNo int pfn) {
         if (k.frames.locked(pfn)) {
             return Rejection.FOLIO_LOCKED;
@@ -57,22 +67,31 @@ public class Unuse extends KernelPath {
         if (k.frames.writeback(pfn)) {
             return Rejection.UNDER_WRITEBACK;
         }
-        return k.mapping.waitsForTags(k.mapping.swappedIn(mm, va, pfn)) ? Rejection.TAGS_LOCKED : null;
+        // Another thread may still be initialising the tags to which the new PTE would give access.
+        long newPte = k.mapping.swappedIn(mm, va, pfn);
+        return k.mapping.waitsForTags(newPte) ? Rejection.TAGS_LOCKED : null;
     }
 
-    /** Maps the page, restoring tags before {@code swap_free} can drop them. */
+    /** Restores the tags and maps the page. {@code swap_free} comes last, because it may free the saved tags. */
     protected void unusePte(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn) {
+        // Take a reference for the new PTE.
         k.frames.get(pfn);
         boolean exclusive = PteCodec.swapExclusive(k.mms.pte(mm, va));
-        long pte = k.mapping.swappedIn(mm, va, pfn);
-        restore(pte, slot, pfn);
-        k.arch.restoreOne(mm, va, pte, slot, pfn);
+        long newPte = k.mapping.swappedIn(mm, va, pfn);
+        // Some architectures restore the tags in the first of these hooks, and others in the second.
+        restore(newPte, slot, pfn);
+        k.arch.restoreOne(mm, va, newPte, slot, pfn);
+        // Set PageAnonExclusive again if the swap entry has recorded it.
         k.mapping.prepareRemap(pfn, exclusive);
-        k.mapping.map(mm, va, pte);
+        k.mapping.map(mm, va, newPte);
         swapFree(slot);
     }
 
-    /** @param pte the PTE that is about to map the page */
+    /**
+     * Calls the hook {@code arch_swap_restore}, which restores the saved tags of the page's folio.
+     *
+     * @param pte the PTE that is about to map the page. Passed only for the use of subclasses
+     */
     protected void restore(long pte, @SlotNo int slot, @PfnNo int pfn) {
         k.mapping.swapRestore(slot, pfn);
     }

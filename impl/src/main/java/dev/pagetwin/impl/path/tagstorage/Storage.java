@@ -17,11 +17,13 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code arch_do_page_fault_on_access} and {@code reserve_tag_storage}. Hardware keeps the tags of each page in a fixed
- * <em>block</em> of other memory, its <em>tag storage</em>. With dynamic tag storage the kernel lends a block out for
- * ordinary data until a page needs it. The block must then be <em>reserved</em>: emptied, and kept for tags. Until then
- * a tagged page is mapped by a <em>fault-on-access</em> PTE, which is {@code PROT_NONE}. This class handles the fault
- * on such a PTE:
+ * Handles a fault on a tagged page that has no memory for its tags yet ({@code arch_do_page_fault_on_access} and
+ * {@code reserve_tag_storage}).
+ *
+ * <p>Hardware keeps the tags of each page in a fixed <em>block</em> of other memory, the page's <em>tag storage</em>.
+ * The kernel lends a block out for ordinary data until a page needs it. The block must then be <em>reserved</em>:
+ * emptied, and kept for tags. Until then the page is mapped by a <em>fault-on-access</em> PTE, which is {@code
+ * PROT_NONE}. The fault on such a PTE has these steps:
  *
  * <ol>
  *   <li>{@link #reserve} takes the tag storage mutex, and keeps new data out of the folio's blocks.
@@ -40,7 +42,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * state ({@link Core}), of which this class uses:
  *
  * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
  *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
  *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
  *   <li>{@code k.guards}: preconditions that several steps share.
@@ -96,16 +98,16 @@ public class Storage extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        // The PTE with the VMA's protection.
-        long target = mprotect.changed(k.mms.pte(mm, va), k.mms.vma(mm, va));
-        if (!hasTagStorage(PteCodec.pfn(target))) {
+        // Build the PTE with the VMA's protection, as mprotect does.
+        long newPte = mprotect.changed(k.mms.pte(mm, va), k.mms.vma(mm, va));
+        if (!hasTagStorage(PteCodec.pfn(newPte))) {
             return ResultCode.rejected(Rejection.NO_STORAGE);
         }
         // The step must wait while another task initialises the page's tags.
-        if (k.mapping.waitsForTags(target)) {
+        if (k.mapping.waitsForTags(newPte)) {
             return ResultCode.rejected(Rejection.TAGS_LOCKED);
         }
-        k.mapping.setPte(mm, va, target);
+        k.mapping.setPte(mm, va, newPte);
         return ResultCode.OK;
     }
 
@@ -125,10 +127,10 @@ public class Storage extends KernelPath {
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
-        // Keep new data out of all the folio's blocks. Unlike the step claim(), this takes no block yet.
+        // Keep new data out of all the folio's blocks. Despite its name, this is not the step claim() below.
         k.storage.claim(pfn);
         @PfnNo int firstBlock = k.storage.nextBlock(pfn, /* after= */ Ids.NO_PFN);
-        // The mutex has no variable of its own: it is held for as long as this call is in progress.
+        // Record the reservation in progress. That record also serves as the tag storage mutex.
         k.calls.reserve(mm, va, pfn, firstBlock, /* allocating= */ false);
         return ResultCode.OK;
     }
@@ -159,21 +161,21 @@ public class Storage extends KernelPath {
         if (claimedByAnother()) {
             return Rejection.STORAGE_LOCKED;
         }
-        // A locked folio must wait, with one exception: a migration has allocated its destination, but has copied
-        // nothing yet (awaitsCopy). The model has locked the folio by then, but Linux locks it only after that
-        // allocation, so in Linux the fault can still run.
+        // The fault must wait for a locked folio, with one exception. The model's migration locks its source before it
+        // allocates the destination, whereas Linux locks it afterwards. So the lock is ignored while the destination
+        // is allocated but not yet copied to (awaitsCopy).
         boolean mustWaitForLock = k.frames.locked(pfn) && !k.frames.awaitsCopy(pfn);
         return mustWaitForLock ? Rejection.FOLIO_LOCKED : null;
     }
 
-    /** Whether another fault holds the tag storage mutex, which it does for as long as it is reserving. */
+    /** Whether another fault is reserving tag storage, and so holds the tag storage mutex. */
     protected boolean claimedByAnother() {
         return k.calls.anyReserving();
     }
 
     // ---- claim
 
-    /** {@code cma_alloc_range} for one tag storage block. The last block completes the reservation. */
+    /** {@code cma_alloc_range}: takes the folio's next block. Taking the last block completes the reservation. */
     public long claim(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.RESERVING);
         if (rejection != null) {
@@ -198,6 +200,7 @@ public class Storage extends KernelPath {
             // TaggedAlloc). That fault now maps its folio.
             k.mapping.mapNewFolio(mm, k.calls.va(mm), pfn, /* mte= */ true);
         } else {
+            // Drop the reference that reserve() took.
             k.release.put(pfn);
         }
         k.calls.end(mm);
@@ -207,10 +210,14 @@ public class Storage extends KernelPath {
     // ---- fail
 
     /**
-     * Fails an attempt to reserve a tag storage block. A busy block is tried again, up to {@link Calls#MAX_TRIES}
-     * times. After that, or for any other cause, the reservation is rolled back. If the reservation was for a newly
-     * allocated folio, that folio is freed. If it was for a mapped folio and the block stayed busy, a migration of the
-     * folio begins, to frames that can get tag storage.
+     * Makes the attempt to take the next block fail. A busy block gets {@link Calls#MAX_TRIES} attempts in all, and the
+     * result is EAGAIN while attempts remain. Any other failure rolls the reservation back. Then:
+     *
+     * <ul>
+     *   <li>If the fault had just allocated the folio (see {@link TaggedAlloc}), the folio is freed.
+     *   <li>If the folio is mapped and the block stayed busy, the folio begins to migrate to other frames, which may
+     *       have blocks that can be emptied.
+     * </ul>
      *
      * @param why {@link #BUSY}, {@link #SIGNAL} or {@link #NOMEM}
      */
@@ -269,15 +276,20 @@ public class Storage extends KernelPath {
 
     /**
      * Begins to migrate a folio that cannot get tag storage where it is. The faulting access cannot go on yet, so the
-     * result is always a failure, whose errno tells what has happened. EBUSY means that migration has locked the folio.
-     * EAGAIN means that it could not, so the fault is repeated. EFAULT means that the folio is pinned and cannot move,
-     * so the process gets a signal.
+     * result is always a failure:
+     *
+     * <ul>
+     *   <li>EBUSY: the migration has begun, and has locked the folio.
+     *   <li>EAGAIN: the migration could not begin, so the process must fault again.
+     *   <li>EFAULT: the folio is pinned and cannot move, so the process gets a signal.
+     * </ul>
      */
     private long isolateForMigration(@PfnNo int pfn) {
         if (isPinned(pfn)) {
             return ResultCode.failed(Errno.EFAULT);
         }
-        boolean isolated = !ResultCode.isRejected(migrate.isolate(pfn));
+        long isolateResult = migrate.isolate(pfn);
+        boolean isolated = !ResultCode.isRejected(isolateResult);
         return ResultCode.failed(isolated ? Errno.EBUSY : Errno.EAGAIN);
     }
 
@@ -304,8 +316,8 @@ public class Storage extends KernelPath {
     // ---- pin
 
     /**
-     * {@code pin_user_pages} without {@code FOLL_LONGTERM}. The step belongs here because such a pin leaves the page
-     * where it is, even in a lent block, which then cannot be emptied.
+     * {@code pin_user_pages} without {@code FOLL_LONGTERM}. Such a pin does not move the page first, even if the page
+     * lies in a lent block. The block then cannot be emptied, which is why this step belongs to tag storage.
      */
     public long pin(int mm, @VpnNo int va, boolean write) {
         return pin.pinShortTerm(mm, va, write);

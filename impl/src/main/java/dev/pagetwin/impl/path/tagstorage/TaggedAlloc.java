@@ -11,9 +11,15 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A write fault in a tagged VMA whose new folio has no tag storage yet, because data must first migrate out of its
- * blocks. This class allocates the folio and starts the reservation. The steps of {@link Storage} then complete it and
- * map the folio, or fail.
+ * Begins a write fault in a {@code VM_MTE} VMA, in the case where the new folio must wait for memory for its tags.
+ *
+ * <p>Hardware keeps a folio's tags in fixed <em>blocks</em> of other memory, the folio's <em>tag storage</em>. The
+ * kernel lends unused blocks out for ordinary data. To <em>reserve</em> a lent block for tags, it must first migrate
+ * that data away. This class allocates the folio and starts the reservation. {@link Storage} then either completes the
+ * reservation and maps the folio, or fails and frees the folio.
+ *
+ * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} the virtual page of the
+ * fault. The caller chooses the frame {@code pfn} to allocate. The public methods return a {@link ResultCode}.
  */
 public class TaggedAlloc extends KernelPath {
     public TaggedAlloc(Core k) {
@@ -22,7 +28,7 @@ public class TaggedAlloc extends KernelPath {
 
     /** Allocates one page, and starts to reserve its block. */
     public long small(int mm, @VpnNo int va, @PfnNo int pfn) {
-        return large(mm, va, 0, pfn);
+        return large(mm, va, /* order= */ 0, pfn);
     }
 
     /** Allocates a folio, and starts to reserve its blocks. Its tags are zeroed when it is mapped. */
@@ -32,30 +38,41 @@ public class TaggedAlloc extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         alloc(pfn, order);
+        // Keep new data out of the folio's blocks.
         k.storage.claim(pfn);
-        k.calls.reserve(mm, va, pfn, k.storage.nextBlock(pfn, Ids.NO_PFN), /* allocating= */ true);
+        @PfnNo int firstBlock = k.storage.nextBlock(pfn, /* after= */ Ids.NO_PFN);
+        // Record the fault in progress, so that Storage can continue it.
+        k.calls.reserve(mm, va, pfn, firstBlock, /* allocating= */ true);
         return ResultCode.OK;
     }
 
-    /** Allocates the folio and zeroes only its data, since it has no tag storage yet. */
+    /**
+     * Allocates the folio and zeroes its data. The folio has no tag storage yet, so it is allocated as untagged, and
+     * its tags are left alone.
+     */
     protected void alloc(@PfnNo int pfn, int order) {
         k.pages.alloc(pfn, order, /* zero= */ true, /* tagged= */ false);
     }
 
+    /** Checks the preconditions of {@link #large}. Returns the reason to reject the fault, or null if it may run. */
     private @Nullable Rejection guard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
+        // Require an aligned, writable range with empty PTEs. NO_PFN skips the test of the frames, which follows below.
         Rejection rejection = k.guards.largeFault(mm, va, order, Ids.NO_PFN);
         if (rejection != null) {
             return rejection;
         }
-        rejection = VmaFlags.mte(k.mms.vma(mm, va))
-                ? k.guards.canAllocate(pfn, order, /* tagged= */ true)
-                : Rejection.NOT_TAGGED;
+        if (!VmaFlags.mte(k.mms.vma(mm, va))) {
+            return Rejection.NOT_TAGGED;
+        }
+        rejection = k.guards.canAllocate(pfn, order, /* tagged= */ true);
         if (rejection != null) {
             return rejection;
         }
+        // If the folio need not wait for its tag storage, an ordinary fault handles it.
         if (k.storage.hasStorage(pfn) || k.storage.canReserveNow(pfn, 1 << order)) {
             return Rejection.HAS_STORAGE;
         }
+        // A mutex allows only one reservation at a time.
         return k.calls.anyReserving() ? Rejection.STORAGE_LOCKED : null;
     }
 }

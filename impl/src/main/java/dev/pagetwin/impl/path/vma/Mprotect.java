@@ -14,12 +14,13 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code mprotect_fixup} and {@code change_pte_range}. The step {@link #mprotect} changes all VMAs of the range at
- * once. Each {@link #changePte} then changes one PTE, and {@code k.calls} remembers the next. Swap entries are skipped.
+ * The {@code mprotect} system call ({@code mprotect_fixup} and {@code change_pte_range}). The step {@link #mprotect}
+ * changes all VMAs of the range at once. Each {@link #changePte} then changes one PTE, and records in {@code k.calls}
+ * which PTE is next. Swap entries are skipped.
  *
- * <p>If the new PTE makes the tags of an untagged page accessible, they must be initialised first. That takes two
- * steps, because no lock keeps another address space that shares the page from doing the same: {@link #clearTags}
- * zeroes the tags, and {@link #changePte} marks them valid.
+ * <p>If the new PTE makes the tags of an untagged page accessible, the tags must be initialised first.
+ * {@link #clearTags} zeroes them, and {@link #changePte} then marks them valid. These are separate steps so that the
+ * checker can explore a race: another process that shares the page may try to initialise its tags at the same time.
  *
  * <p>For example, turning on tagging for two present, untagged pages takes five steps: {@code mprotect}, and then
  * {@code clearTags} and {@code changePte} for each page. If the pages are tagged already, it takes three.
@@ -28,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * state ({@link Core}), of which this class uses:
  *
  * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
+ *   <li>{@code k.frames}: the page frames.
  *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
  *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
  *   <li>{@code k.guards}: preconditions that several steps share.
@@ -49,7 +50,11 @@ public class Mprotect extends KernelPath {
         super(k);
     }
 
-    /** Gives the VMAs of the range their new protection, and starts to change the PTEs. */
+    /**
+     * Gives the VMAs of the range their new protection, and starts to change the PTEs.
+     *
+     * @param mte whether to turn on memory tagging ({@code PROT_MTE})
+     */
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
         Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
         if (rejection != null) {
@@ -66,8 +71,8 @@ public class Mprotect extends KernelPath {
     }
 
     /**
-     * Changes the VMA flags of the pages from {@code va} that have equal flags, at most {@code maxPages}. Returns how
-     * many pages that were.
+     * Changes the VMA flags of one <em>run</em>: the consecutive pages from {@code va} that have equal flags, but at
+     * most {@code maxPages}. Returns the number of pages changed.
      */
     private int changeVmaRun(int mm, @VpnNo int va, int maxPages, Prot prot, boolean mte) {
         int runLength = k.mms.vmaRunLength(mm, va, maxPages);
@@ -93,17 +98,21 @@ public class Mprotect extends KernelPath {
         }
     }
 
-    /** The new value of the next PTE, or {@code pte_none} if it is no longer present. */
+    /** {@link #newPte(int, int)} for the PTE that the call changes next. */
     private long newPte(int mm) {
         return newPte(mm, k.calls.va(mm));
     }
 
+    /**
+     * Computes the value that mprotect will give the PTE. Returns {@link PteCodec#NONE} if the PTE maps no ordinary
+     * page, for example because it is a migration entry or maps the zero page.
+     */
     private long newPte(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
         return PteCodec.isPresent(pte) ? changed(pte, k.mms.vma(mm, va)) : PteCodec.NONE;
     }
 
-    /** The PTE with the VMA's protection. */
+    /** The PTE with the VMA's protection, but without write access if the page needs copy-on-write. */
     public long changed(long pte, byte vma) {
         boolean needsNoCopyOnWrite = VmaFlags.shared(vma) || isExclusive(PteCodec.pfn(pte));
         return changed(pte, vma, /* writable= */ needsNoCopyOnWrite);
@@ -122,12 +131,14 @@ public class Mprotect extends KernelPath {
     }
 
     /**
-     * Makes a migration entry read-only regardless of the VMA. {@code remove_migration_pte} applies the protection
-     * later.
+     * Makes a migration entry read-only, whatever the VMA permits. {@code remove_migration_pte} applies the VMA's
+     * protection later.
      */
     private void changeMigration(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
         boolean shared = VmaFlags.shared(k.mms.vma(mm, va));
+        // Both new entries are read-only. The entry for a shared VMA is also not exclusive, since a shmem page never
+        // is.
         k.mms.setPte(mm, va, shared ? PteCodec.migrationShared(pte) : PteCodec.migrationReadOnly(pte));
     }
 
@@ -136,10 +147,13 @@ public class Mprotect extends KernelPath {
         return PteCodec.zero(VmaFlags.prot(vma).readable(), VmaFlags.mte(vma));
     }
 
-    /** Whether the PTE would expose uninitialised tags. */
-    public boolean needsTagInit(long target) {
-        @PfnNo int pfn = PteCodec.pfn(target);
-        return PteCodec.exposesTags(target) && k.storage.hasStorage(pfn) && !k.storage.tagged(pfn);
+    /**
+     * Whether the page's tags must be initialised before this PTE is installed. That is so if the PTE gives access to
+     * the tags, and the page has memory for tags but is not tagged yet.
+     */
+    public boolean needsTagInit(long newPte) {
+        @PfnNo int pfn = PteCodec.pfn(newPte);
+        return PteCodec.exposesTags(newPte) && k.storage.hasStorage(pfn) && !k.storage.tagged(pfn);
     }
 
     // ---- tag initialisation
@@ -151,20 +165,21 @@ public class Mprotect extends KernelPath {
         if (rejection != null) {
             return rejection;
         }
-        long target = newPte(mm);
-        if (target == PteCodec.NONE) {
+        long newPte = newPte(mm);
+        if (newPte == PteCodec.NONE) {
             return Rejection.NOT_PRESENT;
         }
         if (k.mms.isPmdMapped(mm, k.calls.va(mm))) {
             return Rejection.PMD_MAPPED;
         }
-        if (k.calls.clearing(mm) || !needsTagInit(target)) {
+        boolean hasClearedTags = k.calls.clearing(mm);
+        if (hasClearedTags || !needsTagInit(newPte)) {
             return Rejection.TAGS_VALID;
         }
-        return k.mapping.waitsForTags(target) ? Rejection.TAGS_LOCKED : null;
+        return k.mapping.waitsForTags(newPte) ? Rejection.TAGS_LOCKED : null;
     }
 
-    /** The first half of tag initialisation for the next page. */
+    /** Zeroes the tags of the next page. {@link #changePte} completes their initialisation. */
     public long clearTags(int mm) {
         Rejection rejection = canClearTags(mm);
         if (rejection != null) {
@@ -172,6 +187,7 @@ public class Mprotect extends KernelPath {
         }
         // Takes PG_mte_lock and zeroes the tags.
         k.arch.clearTags(PteCodec.pfn(newPte(mm)));
+        // Stay at the same PTE, and record that this step has run.
         k.calls.protect(mm, k.calls.va(mm), k.calls.last(mm), /* clearing= */ true);
         return ResultCode.OK;
     }
@@ -181,9 +197,12 @@ public class Mprotect extends KernelPath {
     /** Checks the preconditions for changing the next PTE or PMD. */
     public @Nullable Rejection canChangePte(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.PROTECTING);
-        // After clearTags, this call holds the tag lock of the page itself, so no further check is needed.
-        if (rejection != null || k.calls.clearing(mm)) {
+        if (rejection != null) {
             return rejection;
+        }
+        if (k.calls.clearing(mm)) {
+            // clearTags has run, so this call holds the page's PG_mte_lock itself, and has nothing to wait for.
+            return null;
         }
         @VpnNo int va = k.calls.va(mm);
         // pages is 1 for a PTE, and the size of the THP for a PMD mapping.
@@ -194,9 +213,9 @@ public class Mprotect extends KernelPath {
                 return Rejection.TAGS_LOCKED;
             }
         }
-        long target = newPte(mm);
+        long newPte = newPte(mm);
         // A PTE needs the step clearTags first. A PMD does not, because changeHugePmd initialises the tags itself.
-        boolean mustClearTagsFirst = pages == 1 && target != PteCodec.NONE && needsTagInit(target);
+        boolean mustClearTagsFirst = pages == 1 && newPte != PteCodec.NONE && needsTagInit(newPte);
         return mustClearTagsFirst ? Rejection.TAGS_NOT_CLEARED : null;
     }
 
@@ -211,20 +230,20 @@ public class Mprotect extends KernelPath {
             changeHugePmd(mm, va);
             return ResultCode.OK;
         }
-        long target = newPte(mm);
-        // target is the new PTE, or NONE if the entry maps no ordinary page.
-        long old = PteCodec.NONE;
-        if (target != PteCodec.NONE) {
-            // modify_prot_start_ptes takes the old PTE out. Hardware may have made it young or dirty since newPte read
-            // it, so copy those bits.
-            old = k.mms.tables().modifyProtStart(mm, va, /* count= */ 1);
-            target = PteCodec.withFlagsOf(target, old);
+        long newPte = newPte(mm);
+        boolean mapsOrdinaryPage = newPte != PteCodec.NONE;
+        long oldPte = PteCodec.NONE;
+        if (mapsOrdinaryPage) {
+            // modify_prot_start_ptes clears the PTE and returns its last value. Hardware may have made the PTE young or
+            // dirty since it was read above, so copy those two bits.
+            oldPte = k.mms.tables().modifyProtStart(mm, va, /* count= */ 1);
+            newPte = PteCodec.withFlagsOf(newPte, oldPte);
         }
-        // sawUntagged means that this call has tested PG_mte_tagged in an earlier step, and found it clear.
         if (k.calls.sawUntagged(mm)) {
-            resumeTagInit(mm, va, old, target);
-        } else if (target != PteCodec.NONE) {
-            commit(mm, va, old, target);
+            // In an earlier step (class TagInit), this call has tested PG_mte_tagged and found it clear.
+            resumeTagInit(mm, va, oldPte, newPte);
+        } else if (mapsOrdinaryPage) {
+            commit(mm, va, oldPte, newPte);
         } else if (PteCodec.isMigration(k.mms.pte(mm, va))) {
             changeMigration(mm, va);
         } else if (PteCodec.isZero(k.mms.pte(mm, va))) {
@@ -235,13 +254,14 @@ public class Mprotect extends KernelPath {
     }
 
     /**
-     * Finishes a tag initialisation that lost a race: this task saw the page untagged (see {@link TagInit}), and
-     * another task has tagged it since. The hooks still see the page as untagged until they take a lock.
+     * Finishes a tag initialisation that has lost a race. This task saw the page untagged in the step {@link TagInit},
+     * and another task has tagged it since. So this task goes on as if the page were untagged: it calls the hook that
+     * zeroes the tags, and installs the PTE. Correct hooks notice the race when they take a lock.
      */
-    private void resumeTagInit(int mm, @VpnNo int va, long old, long pte) {
-        @PfnNo int pfn = PteCodec.pfn(pte);
-        // Run both halves of the initialisation, clearing the tags and setting the PTE, with that stale view.
-        k.tagAccess.staleFlags().resume(pfn, () -> k.arch.clearTags(pfn), () -> commit(mm, va, old, pte));
+    private void resumeTagInit(int mm, @VpnNo int va, long oldPte, long newPte) {
+        @PfnNo int pfn = PteCodec.pfn(newPte);
+        // resume runs both actions, and makes the page look untagged to each until it takes a lock or writes.
+        k.tagAccess.staleFlags().resume(pfn, () -> k.arch.clearTags(pfn), () -> commit(mm, va, oldPte, newPte));
     }
 
     /** {@code change_huge_pmd}: changes the PMD and initialises its pages' tags in one step. */
@@ -250,17 +270,18 @@ public class Mprotect extends KernelPath {
         if (PteCodec.isPresent(k.mms.pte(mm, va))) {
             k.pmd.change(mm, va, newPte(mm, va));
         } else {
+            // The PMD is a migration entry.
             k.mms.setPmd(mm, va, PteCodec.migrationReadOnly(k.mms.pte(mm, va)));
         }
         proceed(mm, va + pages, k.calls.last(mm));
     }
 
     /** Installs the PTE, setting {@code PG_mte_tagged} if needed. */
-    private void commit(int mm, @VpnNo int va, long old, long pte) {
+    private void commit(int mm, @VpnNo int va, long oldPte, long newPte) {
         // If the PTE is tagged but its page has no memory for tags yet, the entry is made inaccessible.
-        long entry = k.mapping.withStorageCheck(pte);
+        long entry = k.mapping.withStorageCheck(newPte);
         // Call the set_pte_at hook.
         k.mapping.syncTags(mm, va, entry);
-        k.mms.tables().modifyProtCommit(mm, va, old, entry, /* count= */ 1);
+        k.mms.tables().modifyProtCommit(mm, va, oldPte, entry, /* count= */ 1);
     }
 }

@@ -18,9 +18,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * length and {@code size} the new one, in pages. If the VMA shrinks, the pages beyond {@code size} are its
  * <em>truncated tail</em>.
  *
- * <p>A move takes several steps, between which {@code k.calls} holds its arguments: the old address {@code va}, the new
- * address {@code to}, {@code len} and {@code size}. It also holds {@code next}, the next PTE to move, which is
- * {@link Ids#NO_VPN} until the third step begins. The steps are:
+ * <p>A move from the address {@code va} to the address {@code to} takes several steps. Between them, {@code k.calls}
+ * holds the arguments, and also {@code next}, the address of the next PTE to move. {@code next} is {@link Ids#NO_VPN}
+ * during steps 1 and 2.
  *
  * <ol>
  *   <li>{@link #mremap} removes the VMAs of the destination and of the truncated tail.
@@ -32,6 +32,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * to 10. Page 3 is the truncated tail. It is unmapped first, and so is whatever was mapped at 8 to 10.
  *
  * <p>If a page table cannot be allocated, the call rolls back: it moves the PTEs back in the same way.
+ *
+ * <p>The model has no VMA objects. It stores the VMA flags and the file offset of each virtual page. So to add or
+ * remove a VMA is to set or clear those values for a range of pages.
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
  * state ({@link Core}), of which this class uses:
@@ -68,12 +71,12 @@ public class Mremap extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         if (to != Ids.NO_VPN) {
-            // Move the VMA. There is a truncated tail only if len - size is positive.
+            // Move the VMA. First remove the VMAs of the destination, and of the truncated tail if there is one.
             splitHuge(mm, va, len, size, to);
             removeVmas(mm, to, size);
             removeVmas(mm, va + size, len - size);
-            // Record the call. It has no next PTE to move (NO_VPN) until the destination is empty.
-            k.calls.move(mm, va, len, to, size, Ids.NO_VPN, /* back= */ false);
+            // Record the call. It moves no PTE until the destination is empty.
+            k.calls.move(mm, va, len, to, size, /* next= */ Ids.NO_VPN, /* back= */ false);
             startIfClear(mm);
         } else if (size < len) {
             // Shrink in place: begin a munmap of the truncated tail.
@@ -110,10 +113,11 @@ public class Mremap extends KernelPath {
         }
         // The pages that are kept must all belong to one VMA.
         int keptPages = Math.min(len, size);
-        // The loop compares each page with the first. To save time in a private VMA, it skips the leading pages that
-        // have equal flags, which vmaRunLength counts. In a shared VMA it must also compare the file offsets.
-        int knownInVma = fileOffset < 0 ? k.mms.vmaRunLength(mm, va, keptPages) : 1;
-        for (int i = va + knownInVma; i < va + keptPages; i++) {
+        // The loop compares each page with the first, and skips the leading pages that are known to match. In a private
+        // VMA, those are all pages of the first run of equal flags. In a shared VMA the file offsets must match too, so
+        // only the first page is known.
+        int knownToMatch = fileOffset < 0 ? k.mms.vmaRunLength(mm, va, keptPages) : 1;
+        for (int i = va + knownToMatch; i < va + keptPages; i++) {
             if (!inSameVma(mm, va, Ids.vpn(i))) {
                 return Rejection.SPANS_VMAS;
             }
@@ -128,8 +132,8 @@ public class Mremap extends KernelPath {
     }
 
     /**
-     * Whether {@code page} is in the same VMA as the earlier page {@code va}. The model stores VMA flags for each page,
-     * so this means that the flags are equal and, in a shared VMA, that the file offsets run on.
+     * Whether {@code page} is in the same VMA as the earlier page {@code va}. Their VMA flags must be equal. In a
+     * shared VMA, their file offsets must also be as far apart as their addresses.
      */
     private boolean inSameVma(int mm, @VpnNo int va, @VpnNo int page) {
         int fileOffset = k.mms.offset(mm, va);
@@ -165,8 +169,10 @@ public class Mremap extends KernelPath {
     }
 
     /**
-     * Gives {@code count} unmapped pages from {@code first} the VMA flags of the page {@code template}. In a shared VMA
-     * the page {@code first} gets the file offset of {@code template} plus {@code distance}, and the others follow it.
+     * Adds a VMA for the {@code count} pages from {@code first}, with the same flags as the page {@code template}.
+     *
+     * @param distance for a shared VMA, the file offset of {@code first} minus that of {@code template}. It is 0 when a
+     *     VMA moves, and the old length when a VMA grows
      */
     private void addVmas(int mm, int first, int count, @VpnNo int template, int distance) {
         int fileOffset = k.mms.offset(mm, template);
@@ -174,9 +180,12 @@ public class Mremap extends KernelPath {
         if (count > 0) {
             k.mms.setVmas(mm, Ids.vpn(first), count, flags);
         }
-        // Only a shared VMA has file offsets.
-        for (int i = first; i < first + count && fileOffset >= 0; i++) {
-            k.mms.setOffset(mm, Ids.vpn(i), fileOffset + distance + i - first);
+        boolean isShared = fileOffset >= 0;
+        if (isShared) {
+            int firstOffset = fileOffset + distance;
+            for (int i = 0; i < count; i++) {
+                k.mms.setOffset(mm, Ids.vpn(first + i), firstOffset + i);
+            }
         }
     }
 
@@ -210,11 +219,11 @@ public class Mremap extends KernelPath {
         return tailFirst ? inTail : inDestination;
     }
 
-    /** Creates the destination's VMA and starts to move PTEs, once nothing is left to zap. */
+    /** If no PTE is left to zap, creates the destination's VMA and starts to move PTEs. Otherwise does nothing. */
     public void startIfClear(int mm) {
         if (firstPopulatedToClear(mm) == Ids.NO_VPN) {
             @VpnNo int from = k.calls.va(mm);
-            addVmas(mm, k.calls.to(mm), k.calls.size(mm), from, /* distance= */ 0);
+            addVmas(mm, k.calls.to(mm), k.calls.size(mm), /* template= */ from, /* distance= */ 0);
             proceed(mm, from);
         }
     }
@@ -222,7 +231,7 @@ public class Mremap extends KernelPath {
     // ---- the PTEs move
 
     /**
-     * {@code move_ptes}: moves one PTE, unless reclaim has cleared it.
+     * {@code move_ptes}: moves the next PTE or PMD. If reclaim has cleared that PTE since the last step, skips it.
      *
      * @param tableFails whether page table allocation fails; mremap then fails with ENOMEM and rolls back
      */
@@ -242,7 +251,8 @@ public class Mremap extends KernelPath {
             return ResultCode.failed(Errno.ENOMEM);
         }
         @VpnNo int from = k.calls.next(mm);
-        @VpnNo int to = Ids.vpn(k.calls.to(mm) + from - k.calls.va(mm));
+        int pagesFromStart = from - k.calls.va(mm);
+        @VpnNo int to = Ids.vpn(k.calls.to(mm) + pagesFromStart);
         // pages is 1 for a PTE, and the size of the THP for a PMD mapping.
         int pages = k.mms.pages(mm, from);
         if (pages > 1) {
@@ -254,9 +264,11 @@ public class Mremap extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Moves one PTE or swap entry, and tells the arch hooks. */
     protected void moveOnePte(int mm, @VpnNo int from, @VpnNo int to) {
-        // arm64 sets PTE_CONT on a group of PTEs that share a TLB entry. Core mm does not know this bit, so it may pass
-        // the bit on to the new address. Do that here too, to test that the arch code removes it.
+        // arm64 sets PTE_CONT on a group of PTEs that share a TLB entry. Linux's generic code does not know this bit,
+        // and may copy it to the new address, where it is wrong. Copy it here too, to test that arm64's code removes
+        // it.
         boolean cont = PteCodec.isCont(k.mms.pte(mm, from));
         long cleared = k.mms.clearPte(mm, from);
         long pte = cont ? PteCodec.withCont(cleared) : cleared;
